@@ -15,11 +15,12 @@ public sealed class SealersTests
 
     [Theory, Trait("Part", "Shipping")]
     [InlineData("31-killed"), InlineData("16-cut"), InlineData("16-far"), InlineData("16-sparse-killed"), InlineData("7-heavy-paused")]
-    [InlineData("7-blooms-killed-back"), InlineData("4-outpost-killed-back"), InlineData("10-mixed-killed-back")]
+    [InlineData("7-blooms-killed-back"), InlineData("10-mixed-killed-back")]
     public void The_network_keeps_its_promises(string network) => RunWell(network);
 
-    [Fact, Trait("Part", "Shipping")]
-    public void Sealers_that_wake_from_a_pause_seal_nothing_on_their_old_tip() => Assert.Equal(0, RunWell("7-paused-back").Orphans);
+    [Theory, Trait("Part", "Shipping")]
+    [InlineData("7-paused-back"), InlineData("4-killed-back"), InlineData("4-outpost-killed-back")]
+    public void Sealers_that_return_orphan_no_block(string network) => Assert.Equal(0, RunWell(network).Orphans);
 
     [Fact, Trait("Part", "Shipping")]
     public void Sealers_that_wait_for_absent_ones_are_found_to_be_slow()

@@ -106,9 +106,8 @@ public sealed class SealedRules(NetworkDefinition network, Hash256 genesisHash) 
 
     /// <summary>Returns the wait of a miner that knows which sealers are there.</summary>
     /// <remarks>
-    /// Nobody waits for an absent sealer. One that is there keeps its turn for 2n blocks, because liars that seal as often as they may
-    /// cannot delay it for so long. After that it must win a race, or use its one height in 4n at which the others wait for it: a distant
-    /// sealer wins no race. Only one sealer races at each height, or the return of many would split every vote.
+    /// The sealers that are not absent stand in one line: by their <see cref="Turn"/>, and then the oldest first. A miner that does not
+    /// know who is absent cannot count on an offer, so it acts as if it had kept its turn.
     /// </remarks>
     /// <param name="sealer">The miner's own key.</param>
     /// <param name="height">The height of the next block.</param>
@@ -118,29 +117,28 @@ public sealed class SealedRules(NetworkDefinition network, Hash256 genesisHash) 
     internal TimeSpan? WaitAfterBloom(Hash256 sealer, int height, SealerHistory before, Hash256[] connected, Hash256[]? absent = null)
     {
         var sealers = Network.SealersAt(height);
-        if (!sealers.Contains(sealer) || before.BlocksSince(sealer) < OthersBetween(sealers.Count)) return null;
-        var own = AgeOf(sealer);
-        var hasTurn = sealers.Where(key => key == sealer || absent?.Contains(key) != true).ToLookup(key => AgeOf(key) < 2 * sealers.Count);
-        return GetCourtesy(Network) * (hasTurn[true].Count(IsOlder) + CountWithoutTurn([.. hasTurn[false]]));
+        if (!sealers.Contains(sealer) || !MaySeal(sealer)) return null;
+        var (own, age) = (TurnOf(sealer, height, before), AgeOf(sealer, height, before));
+        if (absent is null && own == Turn.Lost) own = Turn.Kept;
+        return GetCourtesy(Network) * sealers.Count(other => other != sealer && absent?.Contains(other) != true && ComesFirst(other));
 
-        bool IsOlder(Hash256 other) => AgeOf(other) is var age && (age > own || (age == own && other < sealer));
+        bool MaySeal(Hash256 key) => before.BlocksSince(key) >= OthersBetween(sealers.Count);
 
-        int CountWithoutTurn(Hash256[] keys)
+        bool ComesFirst(Hash256 other) => TurnOf(other, height, before) switch
         {
-            var offers = keys.Count(key => key != sealer && HasOffer(key) && (absent is not null || connected.Contains(key)));
-            return absent is null || !keys.Contains(sealer) || HasOffer(sealer)
-                ? offers
-                : offers + (int)(((long)height + keys.Count(key => key < sealer)) % keys.Length);
-        }
+            Turn.Offered when absent is null && !connected.Contains(other) => false,
+            var turn when turn != own => turn > own && MaySeal(other),
+            _ => AgeOf(other, height, before) is var older && (older > age || (older == age && other < sealer)),
+        };
+    }
 
-        bool HasOffer(Hash256 key) => height % (RoundsPerOffer * sealers.Count) == RoundsPerOffer * sealers.Count(other => other < key);
-
-        long AgeOf(Hash256 key) => before.BlocksSince(key) is var since && since < height - JoinedAt(key)
-            ? since
-            : (long)height - JoinedAt(key) + sealers.Count(other => key < other);
-
-        int JoinedAt(Hash256 key) => Network.Changes
-            .LastOrDefault(entry => entry.Height <= height && !Network.SealersAt(entry.Height - 1).Contains(key))?.Height ?? 1;
+    /// <summary>Returns the standing of a sealer in the line for a height.</summary>
+    internal Turn TurnOf(Hash256 sealer, int height, SealerHistory before)
+    {
+        var sealers = Network.SealersAt(height);
+        return AgeOf(sealer, height, before) < 2 * sealers.Count ? Turn.Kept
+            : height % (RoundsPerOffer * sealers.Count) == RoundsPerOffer * sealers.Count(other => other < sealer) ? Turn.Offered
+            : Turn.Lost;
     }
 
     /// <summary>
@@ -149,6 +147,14 @@ public sealed class SealedRules(NetworkDefinition network, Hash256 genesisHash) 
     /// </summary>
     /// <param name="sealers">n: the number of sealers.</param>
     public static int OthersBetween(int sealers) => sealers / 2;
+
+    /// <summary>Returns the blocks since a sealer's last one, which a sealer without any has sealed just before it joined.</summary>
+    private long AgeOf(Hash256 sealer, int height, SealerHistory before)
+    {
+        var joined = Network.Changes.LastOrDefault(entry => entry.Height <= height && !Network.SealersAt(entry.Height - 1).Contains(sealer));
+        var (since, member) = (before.BlocksSince(sealer), (long)height - (joined?.Height ?? 1));
+        return since < member ? since : member + Network.SealersAt(height).Count(other => sealer < other);
+    }
 
     private static RuleViolation? CheckCertificate(Certificate certificate) =>
         certificate is { Rounds: Constants.RequiredRounds, OscillatorCount: Constants.Oscillators } ? null : RuleViolation.Of(Fault.CertificateShape,

@@ -39,9 +39,7 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
     public TimeSpan? Wait { get; } =
         Rules.WaitAfterBloom(Key.Address, Parent.Tip.Height + 1, new SealerHistory(Parent.Sealers), Parent.Connected ?? [], Parent.Absent);
 
-    /// <summary>Whether the sealer has lost its turn, and tries to win it back with this block.</summary>
-    public bool IsRacing => Wait == TimeSpan.Zero && Parent.Absent is not null
-        && Parent.Sealers.Length - 1 - Array.LastIndexOf(Parent.Sealers, Key.Address) >= 2 * _network.SealersAt(Height).Count;
+    public Turn Turn => Rules.TurnOf(Key.Address, Height, new SealerHistory(Parent.Sealers));
 
     public bool HasFastBlocks => _network.MinBlockTimeMs is not null;
 

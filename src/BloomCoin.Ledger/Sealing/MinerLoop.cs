@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Chain.Rules;
 using BloomCoin.Keys;
 using BloomCoin.Peering;
 using Microsoft.Extensions.Logging;
@@ -51,6 +52,9 @@ internal sealed class MinerLoop(
     private TimeSpan _sealing;
 
     private long _blocks;
+
+    /// <summary>Whether the sealer was offered its lost turn, and has not got it back. A liar can seal early at each offer.</summary>
+    private bool _wasOffered;
 
     /// <summary>
     /// The tip on which a block of this miner was refused. Further blocks on it are empty, in case the mempool's selection was the reason.
@@ -111,6 +115,7 @@ internal sealed class MinerLoop(
     private async Task<TimeSpan> Tick()
     {
         var work = await _news.Read();
+        if (_wasOffered) work = work with { End = work.End with { Absent = null } };   // it races, like a sealer that expects no offer
         if (_search.Run is not { } run || _isSealed || !run.Template.IsNext(work.End.Tip)) run = Begin(work);
 
         var (demand, hadBloom) = (_selected with { HasPayments = work.HasPayments }, run.IsBloomed);
@@ -145,6 +150,7 @@ internal sealed class MinerLoop(
             _timer = new SealTimer(work, next.FollowsOtherSealer ? _sealing : TimeSpan.Zero, time);
         }
 
+        if (next.Turn is not Turn.Lost and var turn) _wasOffered = turn == Turn.Offered && !work.End.IsSealingHeld;
         (_selected, _isSealed) = (default, false);
         return _search.Run;
     }
@@ -166,7 +172,7 @@ internal sealed class MinerLoop(
     private SealPlan Plan(MiningRun run, ChainEnd end, Demand demand)
     {
         var next = run.Template;
-        var plan = SealPlanner.Plan(next.Rules, end, next.Wait, demand, _timer!.Read(end), run.IsBloomed, time.GetUtcNow(), next.IsRacing);
+        var plan = SealPlanner.Plan(next.Rules, end, next.Wait, demand, _timer!.Read(end), run.IsBloomed, time.GetUtcNow());
         _timer.Note(plan);
         NoteWait(plan.WaitsFor);
         return plan;

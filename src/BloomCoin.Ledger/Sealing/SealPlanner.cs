@@ -38,15 +38,13 @@ internal static class SealPlanner
     /// <param name="times">How long the sealer has waited.</param>
     /// <param name="hasBloom">Whether its oscillators have bloomed.</param>
     /// <param name="now">The time of day.</param>
-    /// <param name="isRacing">The value of <see cref="BlockTemplate.IsRacing"/>.</param>
     public static SealPlan Plan(
-        SealedRules rules, ChainEnd end, TimeSpan? turn, Demand demand, SealTimes times, bool hasBloom, DateTimeOffset now,
-        bool isRacing = false)
+        SealedRules rules, ChainEnd end, TimeSpan? turn, Demand demand, SealTimes times, bool hasBloom, DateTimeOffset now)
     {
         var network = rules.Network;
         var idle = BlockDemand.UntilNext(network, end, demand.HasPayments, now);
         var votes = UntilVotesEnd(network, end, times);
-        var spacing = UntilSpaced(network, end, demand, times, isRacing);
+        var spacing = UntilSpaced(network, end, demand, times);
         var isDue = !end.IsSealingHeld && idle <= TimeSpan.Zero && votes <= TimeSpan.Zero && spacing <= TimeSpan.Zero;
         var pace = turn is not null && IsLate(network, end, demand, times, isDue) ? BloomPace.Late
             : KeepsPhases(network, end) || BlockDemand.IsFast(network, end, demand.HasPayments) ? BloomPace.FullSpeed
@@ -77,16 +75,15 @@ internal static class SealPlanner
 
     /// <remarks>
     /// Without fast blocks, the blooms set the pace. With them, the spacing includes the storing of the tip and the sealing of the block.
-    /// These count for at most half of it, so that an overloaded node still gets to its payments. A sealer that races takes that half as
-    /// a head start, so that its block arrives before the next sealer makes a rival.
+    /// These count for at most half of it, so that an overloaded node still gets to its payments.
     /// </remarks>
-    private static TimeSpan UntilSpaced(NetworkDefinition network, ChainEnd end, Demand demand, SealTimes times, bool isRacing)
+    private static TimeSpan UntilSpaced(NetworkDefinition network, ChainEnd end, Demand demand, SealTimes times)
     {
         if (network.MinBlockTimeMs is null) return TimeSpan.Zero;
         if (!BlockDemand.IsFast(network, end, demand.HasPayments)) return TimeSpan.FromSeconds(network.BlockTime) - times.SinceTip;
         var spacing = network.BusyBlockTime;
         var work = (times.Storing / spacing) + Math.Min(times.Sealing / spacing, MaxHeadStart);
-        return (spacing * Math.Max(0.5, isRacing ? 0 : 1 - work)) - times.SinceTip;
+        return (spacing * Math.Max(0.5, 1 - work)) - times.SinceTip;
     }
 
     /// <summary>Returns how many times a sealer waits for each one whose turn comes first.</summary>

@@ -182,6 +182,30 @@ public sealed partial class MinerLoopTests
         Assert.Single(miner.Chain.Blocks);
     }
 
+    [Fact]   // spec/networks 2.9
+    public async Task With_a_lost_turn_it_waits_for_the_others_until_a_liar_has_taken_its_offer()
+    {
+        var network = WithOneOlderSealer();
+        var others = network.Definition!.Sealers.Where(key => key != Miner.Key.Address).ToArray();
+        await using var miner = new SimulatedMiner(network);
+        miner.Chain.Absent = [];
+
+        // The scripted chain takes the miner's blocks for those of the other two. The second of three keys has its offer at height 16.
+        var isWaiting = new Dictionary<int, bool>();
+        for (var height = 1; height <= 18; height++)
+        {
+            miner.Chain.Waiting = [];
+            miner.Run(TimeSpan.FromSeconds(60));
+            miner.Chain.Sealers = [.. Enumerable.Range(0, height).Select(block => others[block % 2])];
+            miner.Chain.Waiting = [miner.Chain.Payment];
+            miner.Run(RoundPacer.Tick);
+            isWaiting[height] = miner.State.WaitsFor == SealWait.OlderSealer;
+            miner.RunUntil(() => miner.Chain.Blocks.Count == height);
+        }
+
+        Assert.Equal([true, true, false, false, false], Enumerable.Range(14, 5).Select(height => isWaiting[height]));
+    }
+
     [Theory, InlineData(200, 4), InlineData(1_500, 16)]   // spec/networks 2.9
     public async Task It_waits_longer_for_an_older_sealer_when_its_mempool_answers_late(int milliseconds, int seconds)
     {

@@ -33,19 +33,32 @@ public sealed class TurnTests
     }
 
     [Theory, MemberData(nameof(Sizes))]
-    public void Of_the_sealers_that_have_lost_their_turns_one_races_at_a_time_and_each_costs_one_wait_in_four_rounds(int count)
+    public void Sealers_that_have_lost_their_turns_make_no_rivals_and_each_is_first_once_in_four_rounds(int count)
     {
         var line = new Line(count);
         for (var block = 0; block < 2 * count; block++) line.Seal(line.Oldest);
-        var (racers, waits) = (new HashSet<Hash256>(), TimeSpan.Zero);
+        var (offered, waits) = (new List<Hash256>(), TimeSpan.Zero);
         for (var block = 0; block < 4 * count; block++)
         {
-            if (racers.Count < line.Faulty.Length) racers.Add(Assert.Single(line.Faulty, key => line.WaitOf(key, []) == TimeSpan.Zero));
+            Hash256[] asked = [line.Oldest, .. line.Faulty];
+            var first = Assert.Single(asked, key => line.WaitOf(key, []) == TimeSpan.Zero);
+            if (first != line.Oldest) offered.Add(first);
             waits += line.WaitOf(line.Oldest, [])!.Value;
             line.Seal(line.Oldest);
         }
 
-        Assert.Equal((line.Faulty.Length, TimeSpan.FromSeconds(line.Faulty.Length)), (racers.Count, waits));
+        Assert.Equal(line.Faulty.Order(), offered.Order());
+        Assert.Equal(TimeSpan.FromSeconds(line.Faulty.Length), waits);
+    }
+
+    [Theory, MemberData(nameof(Sizes))]
+    public void Sealers_that_have_lost_their_turns_take_over_without_a_wait_when_another_third_leaves(int count)
+    {
+        var line = new Line(count);
+        for (var block = 0; block < 2 * count; block++) line.Seal(line.Oldest);
+        var absent = line.Honest[..line.Faulty.Length];
+        Hash256[] present = [.. line.Faulty, .. line.Honest.Except(absent)];
+        for (var block = 0; block < count; block++) line.Seal(Assert.Single(present, key => line.WaitOf(key, absent) == TimeSpan.Zero));
     }
 
     /// <summary>A chain on which every sealer has had one turn.</summary>
