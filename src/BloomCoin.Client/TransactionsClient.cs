@@ -20,23 +20,22 @@ public interface ITransactionsClient
 
 /// <inheritdoc cref="ITransactionsClient"/>
 /// <remarks>
-/// To refuse a single payment costs the node as much as to accept it. So an application's further payments wait here, and are dropped if
-/// their caller leaves. The HTTP API limits its requests itself.
+/// The node must receive a whole call before it can refuse it. So an application's further payments wait here, and are dropped if their
+/// caller leaves. The HTTP API limits its requests itself.
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "A semaphore whose wait handle is never used holds no resource.")]
 internal sealed class TransactionsClient(IGrainFactory grains, NodeCalls calls) : ITransactionsClient
 {
-    /// <summary>The most calls in flight with one transaction.</summary>
-    public const int MaxSingles = 128;
+    /// <summary>The most calls in flight with one transaction, and with more.</summary>
+    public const int MaxSingles = 128, MaxBatches = 16;
 
-    private readonly SemaphoreSlim _singles = new(MaxSingles);
+    private readonly SemaphoreSlim _singles = new(MaxSingles), _batches = new(MaxBatches);
 
     private IMempoolGrain Mempool => field ??= grains.GetGrain<IMempoolGrain>(0);
 
     public Task<SubmitReport> Submit(TransactionBatch transactions, CancellationToken cancellation = default)
     {
-        if (calls.IsInSilo || transactions.Split().Count > 1)
-            return calls.Retry(() => Mempool.Submit(transactions, source: null), cancellation);
+        if (calls.IsInSilo) return calls.Retry(() => Mempool.Submit(transactions, source: null), cancellation);
         var report = SubmitInTurn(transactions, cancellation);
         report.Ignore();   // it may fail after its caller has left
         return report.WaitAsync(cancellation);
@@ -45,14 +44,15 @@ internal sealed class TransactionsClient(IGrainFactory grains, NodeCalls calls) 
     /// <remarks>A cancelled call is not repeated, but keeps its place until the node has answered.</remarks>
     private async Task<SubmitReport> SubmitInTurn(TransactionBatch transactions, CancellationToken cancellation)
     {
-        await _singles.WaitAsync(cancellation);
+        var places = transactions.Split().Count > 1 ? _batches : _singles;
+        await places.WaitAsync(cancellation);
         try
         {
             return await calls.Retry(Call, CancellationToken.None);
         }
         finally
         {
-            _singles.Release();
+            places.Release();
         }
 
         Task<SubmitReport> Call() => cancellation.IsCancellationRequested

@@ -37,8 +37,8 @@ public sealed class NodeCallsTests
         Assert.Equal(calls, _call.Made);
     }
 
-    [Fact]
-    public async Task Single_payments_beyond_the_limit_wait_in_the_client_and_are_dropped_when_their_caller_leaves()
+    [Theory, InlineData(1, TransactionsClient.MaxSingles), InlineData(2, TransactionsClient.MaxBatches)]
+    public async Task Payments_beyond_the_limit_wait_in_the_client_and_are_dropped_when_their_caller_leaves(int size, int places)
     {
         var (grains, mempool) = (DispatchProxy.Create<IGrainFactory, Proxy>(), DispatchProxy.Create<IMempoolGrain, Proxy>());
         var (report, sent) = (new TaskCompletionSource<SubmitReport>(), 0);
@@ -48,18 +48,19 @@ public sealed class NodeCallsTests
             Interlocked.Increment(ref sent);
             return report.Task;
         };
-        var (client, payment) = (new TransactionsClient(grains, Calls()), TransactionBatch.Of([new byte[1]]));
+        var client = new TransactionsClient(grains, Calls());
+        var payment = TransactionBatch.Of(Enumerable.Repeat<ReadOnlyMemory<byte>>(new byte[1], size));
         using var leave = new CancellationTokenSource();
-        var left = Task.WhenAll(Enumerable.Range(0, 2 * TransactionsClient.MaxSingles).Select(_ => client.Submit(payment, leave.Token)));
+        var left = Task.WhenAll(Enumerable.Range(0, 2 * places).Select(_ => client.Submit(payment, leave.Token)));
 
         await leave.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => left);
         var next = client.Submit(payment);
-        Assert.Equal(TransactionsClient.MaxSingles, sent);
+        Assert.Equal(places, sent);
 
         report.SetResult(new SubmitReport([]));
         await next;
-        Assert.Equal(TransactionsClient.MaxSingles + 1, sent);
+        Assert.Equal(places + 1, sent);
     }
 
     [Fact]
