@@ -13,7 +13,8 @@ namespace BloomCoin.Ledger.Votes;
 /// <param name="own">Its key; null if it has none.</param>
 internal sealed class FinalityReport(NetworkDefinition network, FinalityState state, BlockId tip, Hash256? own)
 {
-    private const int MostNamed = 5;
+    /// <summary>The keys that a text names, usually and where each one matters. More would push its advice out of the condition.</summary>
+    private const int MostNamed = 5, MostListed = 25;
 
     private const string WriteParent = "Stop the payments. Compare the final blocks of all nodes (bloom tip), name the highest with "
         + "bloom network change --parent, and give the file to all nodes. This repair undoes final payments in conflicting or later blocks";
@@ -158,8 +159,8 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
     {
         if (state.Contradiction is not { } seen || (!seen.IsInCharge && now - seen.Seen >= Contradiction.Lifetime)) return null;
         var keys = seen.FindCommonKeys() is { Count: > 0 } both
-            ? $"Both sides were signed by {Name(both, most: both.Count)}"
-            : $"It was signed by {Name([.. seen.Theirs.Keys], most: seen.Theirs.Votes.Count)}";
+            ? $"Both sides were signed by {Name(both, MostListed)}"
+            : $"It was signed by {Name([.. seen.Theirs.Keys], MostListed)}";
         var start = $"A quorum has committed block {seen.Theirs.Ballot.Height}, {seen.Theirs.Ballot.Block}, which contradicts this node's "
             + $"final block. {keys}. ";
         return start + (seen.IsInCharge
@@ -203,7 +204,7 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
         {
             var absent = lists.SelectMany(list => list.Sealers).Distinct().Where(other => !IsRunning(other)).ToList();
             return $"a block that is dated after {Stall.Format(wait.NewAfter)} has become final without it. "
-                + (absent.Count > 0 ? $"Start the other sealers, and connect this node to them: {Name(absent, most: absent.Count)}. " : "")
+                + (absent.Count > 0 ? $"Start the other sealers, and connect this node to them: {Name(absent, MostListed)}. " : "")
                 + $"If too many of the other sealers are lost, or were restored too, run bloom resume, which {Risk} unreachable nodes";
         }
 

@@ -141,15 +141,14 @@ public sealed class ReceiptTests : IDisposable
         var (list, proofs) = (SealerList.At(first, 1)!, new List<AmendmentProof>());
         while (members.Count < 500)
         {
-            using var member = PrivateKey.Generate();
-            members.Add(member.Address);
+            members.Add(NewAddress());
             var amendment = new Amendment(network.GenesisHash, list.Hash, uint.MaxValue, new NetworkChange { Members = members });
-            var (stop, header, commits) = Seal(new Proposal(amendment, sealer.Approve(amendment)));
+            var (stop, header, commits) = Seal(network, proofs.Count + 1, list, [sealer], new(amendment, sealer.Approve(amendment)));
             proofs.Add(AmendmentProof.Create(stop, header, commits));
             list = new SealerList(1, first.Sealers, stop.Hash);
         }
 
-        var last = Seal(null);
+        var last = Seal(network, proofs.Count + 1, list, [sealer], carried: null);
         var bare = Receipts.Create(network.GenesisHash, last.Block.Transactions, 0, [last.Header], last.Commits);
         var text = Write(proofs);
         Assert.True(text.Length > Receipts.MaxLength);
@@ -165,15 +164,35 @@ public sealed class ReceiptTests : IDisposable
         Assert.Equal(0, await Verify(Write(proofs[^2..]), first with { Changes = entries }));
 
         string Write(List<AmendmentProof> some) => JsonSerializer.Serialize(bare.WithAmendments(some), ApiJson.Default.Receipt);
+    }
 
-        (Block Block, byte[] Header, VoteSet Commits) Seal(Proposal? carried)
+    [Fact]
+    public async Task A_receipt_verifies_after_100_sealers_have_all_approved_their_replacement_and_the_most_members()
+    {
+        var keys = Enumerable.Range(0, 2 * NetworkDefinition.MaxSealers).Select(_ => PrivateKey.Generate()).ToArray();
+        var (former, next) = (keys[..NetworkDefinition.MaxSealers], keys[NetworkDefinition.MaxSealers..]);
+        var first = Definition with { Sealers = [.. former.Select(key => key.Address)], Quorum = 67, Members = [] };
+        var (network, list) = (ChainParameters.Sealed(first), SealerList.At(first, 1)!);
+        var amendment = new Amendment(network.GenesisHash, list.Hash, uint.MaxValue, new NetworkChange
         {
-            var plain = Transaction.CreateCoinbase(proofs.Count + 1, 0, sealer.Address);
-            var coinbase = Transaction.Create(plain.Inputs, [.. plain.Outputs, .. carried?.ToOutputs() ?? []]);
-            var header = network.Genesis.Header with { MerkleRoot = coinbase.Id, Nonce = Proposal.CarrierNonce };
-            var block = Block.Create(header, network.Genesis.Certificate, [coinbase]);
-            var ballot = new Ballot(VoteKind.Commit, proofs.Count + 1, block.Hash, list.Hash);
-            return (block, block.Bytes[..BlockHeader.Length].ToArray(), new VoteSet(ballot, sealer.Vote(ballot, network.GenesisHash)));
+            Sealers = [.. next.Select(key => key.Address)],
+            Quorum = 67,
+            Members = [.. Enumerable.Range(0, NetworkDefinition.MaxMembers).Select(_ => NewAddress())],
+        });
+        var stop = Seal(network, 1, list, former, new Proposal(amendment, former.Select(key => key.Approve(amendment))));
+        var proof = AmendmentProof.Create(stop.Block, stop.Header, stop.Commits);
+
+        var nextList = new SealerList(67, amendment.Change.Sealers!, stop.Block.Hash);
+        Assert.Equal(0, await Verify(Write(next), first));
+        Assert.Equal("final, by the votes of 100 sealers", _app.Fact("state"));
+        Assert.Equal(1, await Verify(Write(next[..66]), first));
+        Array.ForEach(keys, key => key.Dispose());
+
+        string Write(PrivateKey[] voters)
+        {
+            var (block, header, commits) = Seal(network, 2, nextList, voters, carried: null);
+            var receipt = Receipts.Create(network.GenesisHash, block.Transactions, 0, [header], commits);
+            return JsonSerializer.Serialize(receipt.WithAmendments([proof]), ApiJson.Default.Receipt);
         }
     }
 
@@ -259,6 +278,25 @@ public sealed class ReceiptTests : IDisposable
     }
 
     /// <summary>Returns the receipt with null in place of a value at any depth.</summary>
+    private static Hash256 NewAddress()
+    {
+        using var key = PrivateKey.Generate();
+        return key.Address;
+    }
+
+    /// <summary>Returns a block that has only its coinbase, and the commits of some sealers.</summary>
+    private static (Block Block, byte[] Header, VoteSet Commits) Seal(
+        ChainParameters network, int height, SealerList list, PrivateKey[] voters, Proposal? carried)
+    {
+        var plain = Transaction.CreateCoinbase(height, 0, voters[0].Address);
+        var coinbase = Transaction.Create(plain.Inputs, [.. plain.Outputs, .. carried?.ToOutputs() ?? []]);
+        var header = network.Genesis.Header with { MerkleRoot = coinbase.Id, Nonce = Proposal.CarrierNonce };
+        var block = Block.Create(header, network.Genesis.Certificate, [coinbase]);
+        var ballot = new Ballot(VoteKind.Commit, height, block.Hash, list.Hash);
+        var commits = new VoteSet(ballot, voters.Select(voter => voter.Vote(ballot, network.GenesisHash)));
+        return (block, block.Bytes[..BlockHeader.Length].ToArray(), commits);
+    }
+
     private static byte[] WithoutAValue(Random random)
     {
         var receipt = Vectors["receipt"]!.DeepClone();
