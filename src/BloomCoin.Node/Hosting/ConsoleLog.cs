@@ -17,7 +17,7 @@ namespace BloomCoin.Node.Hosting;
 [ProviderAlias("Console")]
 internal sealed class ConsoleLog : ILoggerProvider, ISupportExternalScope
 {
-    /// <summary>The most lines that wait for the reader.</summary>
+    /// <summary>The most lines that wait for the reader, unless Logging:Console:MaxQueueLength allows more.</summary>
     // Memory: about 10 MB. Tests: ConsoleLogTests.
     public const int MaxLines = 10_000;
 
@@ -25,7 +25,7 @@ internal sealed class ConsoleLog : ILoggerProvider, ISupportExternalScope
     private static readonly TimeSpan LastWait = TimeSpan.FromSeconds(2);
 
     [SuppressMessage("Usage", "CA2213", Justification = "The writer can outlast Dispose, and the queue has no handle.")]
-    private readonly BlockingCollection<(LogLevel Level, string Text)> _lines = new(MaxLines);
+    private readonly BlockingCollection<(LogLevel Level, string Text)> _lines;
 
     private readonly Lock _lock = new();
     private readonly ConsoleFormatter _formatter;
@@ -37,13 +37,14 @@ internal sealed class ConsoleLog : ILoggerProvider, ISupportExternalScope
     public ConsoleLog(IOptions<ConsoleLoggerOptions> options, IEnumerable<ConsoleFormatter> formatters, IMeterFactory meters)
         : this(
             formatters.First(formatter => formatter.Name == options.Value.FormatterName),
-            (level, line) => (level >= options.Value.LogToStandardErrorThreshold ? Console.Error : Console.Out).Write(line)) =>
+            (level, line) => (level >= options.Value.LogToStandardErrorThreshold ? Console.Error : Console.Out).Write(line),
+            Math.Max(MaxLines, options.Value.MaxQueueLength)) =>
         meters.CreateBloomMeter().CreateObservableCounter("bloom.process.log_lost", () => Lost, "{line}",
             "Lines of the log that were dropped, because standard output did not take them.");
 
-    internal ConsoleLog(ConsoleFormatter formatter, Action<LogLevel, string> write)
+    internal ConsoleLog(ConsoleFormatter formatter, Action<LogLevel, string> write, int maxLines = MaxLines)
     {
-        (_formatter, _write) = (formatter, write);
+        (_formatter, _write, _lines) = (formatter, write, new(maxLines));
         _writer = new Thread(WriteLines) { Name = "Console log", IsBackground = true };
         _writer.Start();
     }
@@ -91,7 +92,7 @@ internal sealed class ConsoleLog : ILoggerProvider, ISupportExternalScope
         foreach (var (level, line) in _lines.GetConsumingEnumerable())
         {
             if (!Succeeds(() => _write(level, line))) Interlocked.Increment(ref _lost);
-            var (isDue, unreported) = (++written % MaxLines == 0 || _lines.Count == 0, Lost - reported);
+            var (isDue, unreported) = (++written % _lines.BoundedCapacity == 0 || _lines.Count == 0, Lost - reported);
             if (isDue && unreported > 0 && Succeeds(() => direct.LogLinesLost(unreported))) reported += unreported;
         }
     }
