@@ -29,6 +29,7 @@ internal sealed class SignerWatch : BackgroundService
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         if (_signers.Length == 0) return;
+        ThreadPoolWidth.StayWide();   // each signature would block the only worker
         using var timer = new PeriodicTimer(ExternalSigner.ProbePeriod, _time);
 
         // Each check has a thread of its own, because a silent agent would occupy a thread of the pool all the time.

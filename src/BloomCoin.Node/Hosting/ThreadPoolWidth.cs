@@ -19,6 +19,8 @@ internal sealed class ThreadPoolWidth
 
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(10);
 
+    private static volatile bool _staysWide;
+
     private int _waiting, _idle;
     private long _completed;
 
@@ -31,6 +33,9 @@ internal sealed class ThreadPoolWidth
         new Thread(Run) { Name = "Pool width", IsBackground = true }.UnsafeStart();
         return true;
     }
+
+    /// <summary>Widens the pool for good, for a process whose workers often block.</summary>
+    public static void StayWide() => _staysWide = true;
 
     /// <summary>Records one check of the pool, and returns whether <see cref="IsWide"/> has changed.</summary>
     public bool Check(int busyWorkers, long waitingItems, long completedItems)
@@ -57,7 +62,7 @@ internal sealed class ThreadPoolWidth
     {
         var width = new ThreadPoolWidth();
         ThreadPool.GetMaxThreads(out var most, out _);
-        while (true)
+        while (!_staysWide)
         {
 #pragma warning disable RS0030 // A timer would wait for the pool that it is to watch.
             Thread.Sleep(Period);
@@ -67,6 +72,8 @@ internal sealed class ThreadPoolWidth
             SetMinimum(width.IsWide ? Wide : 1);
             if (!width.IsWide) RetireWorkers();
         }
+
+        SetMinimum(Wide);
     }
 
     private static bool SetMinimum(int workers) => ThreadPool.SetMinThreads(workers, completionPortThreads: 1);

@@ -56,7 +56,9 @@ public sealed class ThreadPoolWidthTests
             Assert.True(all.SignalAndWait(Eventually.Limit), "the pool does not widen");
         }
 
-        return SpinWait.SpinUntil(IsNarrow, Eventually.Limit) ? 0 : 1;
+        Assert.True(SpinWait.SpinUntil(IsNarrow, Eventually.Limit), "the pool does not narrow");
+        ThreadPoolWidth.StayWide();
+        return SpinWait.SpinUntil(() => !IsNarrow(), Eventually.Limit) ? 0 : 1;
 
         static bool IsNarrow() => ReadMinimum() == 1;
 
