@@ -50,10 +50,11 @@ internal sealed class OverloadBenchmark(string name, Deployment network)
     private async Task MeasureBatches()
     {
         await MeasureRow("warm-up", Batches(400, Usual));
+        var bestLoad = 0;
         for (var rate = 600; ; rate *= 2)
         {
             var final = await MeasureRow($"{rate} a second", Batches(rate, Usual));
-            _best = Math.Max(_best, final);
+            if (final > _best) (_best, bestLoad) = (final, rate);
             if (final < 0.8 * rate) break;
         }
 
@@ -61,6 +62,10 @@ internal sealed class OverloadBenchmark(string name, Deployment network)
             await MeasureChosen($"{times} times, {manner}", Batches((int)Math.Max(1, times * _best), manner));
         await Task.Delay(Sizes.Seconds(10) - Settling, TimeProvider.System);
         await MeasureChosen("600 a second, 10 s later", Batches(600, Usual));
+
+        // The chain has grown since the first rows. These controls tell that from the effects of the overload.
+        await MeasureChosen("600 a second, again", Batches(600, Usual));
+        await MeasureChosen($"the best load, {bestLoad} a second, again", Batches(bestLoad, Usual));
 
         Func<CancellationToken, Task> Batches(int rate, Manner manner) =>
             end => _senders.SendBatches(Sizes.Limit(Math.Max(rate, 20), 100), manner, end);

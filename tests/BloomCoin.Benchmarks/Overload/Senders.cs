@@ -13,6 +13,9 @@ internal sealed class Senders(Deployment network)
 {
     private const int BatchesPerSecond = 10, MaxBatch = 1000;
 
+    /// <summary>The most payments in open requests: half of the coins. Beyond them, a payment could overtake its parent.</summary>
+    private static readonly int MaxOpen = 50 * Payers.Count;
+
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     /// <summary>What one load leaves is sent by the next one, because later payments spend the change.</summary>
@@ -45,7 +48,12 @@ internal sealed class Senders(Deployment network)
     {
         var (size, requests) = (Math.Clamp(perSecond / BatchesPerSecond, 2, MaxBatch), new List<Task>());
         using var timer = new PeriodicTimer(Second * size / perSecond, TimeProvider.System);
-        while (!end.IsCancellationRequested && await timer.WaitForNextTickAsync(CancellationToken.None)) requests.Add(Offer(size, manner));
+        while (!end.IsCancellationRequested && await timer.WaitForNextTickAsync(CancellationToken.None))
+        {
+            requests.RemoveAll(request => request.IsCompletedSuccessfully);
+            if (requests.Count * size < MaxOpen) requests.Add(Offer(size, manner));
+        }
+
         await Task.WhenAll(requests);
     }
 
