@@ -151,7 +151,8 @@ public sealed class SealedRules(NetworkDefinition network, Hash256 genesisHash) 
     /// <summary>Returns the blocks since a sealer's last one, which a sealer without any has sealed just before it joined.</summary>
     private long AgeOf(Hash256 sealer, int height, SealerHistory before)
     {
-        var joined = Network.Changes.LastOrDefault(entry => entry.Height <= height && !Network.SealersAt(entry.Height - 1).Contains(sealer));
+        var joined = Network.Changes
+            .LastOrDefault(entry => entry.Height <= height && !Network.SealersAt(entry.Height - 1).Contains(sealer));
         var (since, member) = (before.BlocksSince(sealer), (long)height - (joined?.Height ?? 1));
         return since < member ? since : member + Network.SealersAt(height).Count(other => sealer < other);
     }

@@ -3,7 +3,7 @@ namespace BloomCoin.Chain.Rules;
 /// <summary>The standing of one of n sealers in the line for a block. A higher value comes first (spec/networks 2.9).</summary>
 internal enum Turn
 {
-    /// <summary>The sealer has no block among the last 2n. Liars that seal as often as they may cannot delay a sealer for so long.</summary>
+    /// <summary>The sealer has no block among the last 2n. Liars that seal as often as they may cannot delay one for so long.</summary>
     Lost,
 
     Kept,
