@@ -83,6 +83,27 @@ public sealed class UnaskedBlocksTests : IAsyncDisposable
         await Await(() => _gateway.Peers.Notes.Sum(note => note.Count) == 2);   // one valid and one invalid block
     }
 
+    [Theory]   // a failover fails all calls at once, and a sync that hears only of the older, stored block requests nothing
+    [InlineData(7, 8, false), InlineData(8, 7, false), InlineData(7, 8, true), InlineData(8, 7, true)]
+    public async Task The_sync_hears_of_the_last_pushed_block_in_whatever_order_the_chain_answers(int first, int second, bool isLost)
+    {
+        var verdicts = new Dictionary<int, TaskCompletionSource<RefusalKind?>> { [7] = new(), [8] = new() };
+        _gateway.Chain.Judge = block => verdicts[block.Span.SequenceEqual(ReferenceChain.Block(7)) ? 7 : 8].Task;
+        await using var pair = await SessionPair.Establish(_gateway);
+        await Send(pair, ReferenceChain.Block(7));
+        await Send(pair, ReferenceChain.Block(8));
+
+        // Without a context, the gateway handles each verdict before the call that gives it returns.
+        await Task.Run(() => Array.ForEach([first, second], Answer), TestContext.Current.CancellationToken);
+        Assert.Equal(new Hash256(ReferenceChain.Hash(8)), pair.Blocks.Announced);
+
+        void Answer(int height)
+        {
+            if (isLost) verdicts[height].SetException(new TimeoutException());
+            else verdicts[height].SetResult(RefusalKind.Orphan);
+        }
+    }
+
     [Fact]   // 256 accepted blocks are remembered, including those that were rejected at first
     public async Task A_block_that_was_rejected_at_first_is_remembered_as_long_as_any_other()
     {

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Peering.Gossip;
@@ -9,7 +8,8 @@ namespace BloomCoin.Peering.Relay.Blocks;
 /// <summary>An established connection, as the <see cref="BlockRelay"/> uses it, with the relay's state of it. Thread-safe.</summary>
 public abstract class BlockPeer(RelayPeer link)
 {
-    private StrongBox<Hash256>? _announced;
+    private Announcement? _announced;
+    private long _announcements;
     private int _valid;
 
     public RelayPeer Link => link;
@@ -52,15 +52,7 @@ public abstract class BlockPeer(RelayPeer link)
     public UnknownSealer? UnknownSealer { get; internal set; }
 
     /// <summary>The last block that the peer announced or pushed; null before the first.</summary>
-    public Hash256? Announced
-    {
-        get => Volatile.Read(ref _announced)?.Value;
-        internal set
-        {
-            Volatile.Write(ref _announced, value is { } hash ? new StrongBox<Hash256>(hash) : null);
-            Merits.AnnouncedBlock();
-        }
-    }
+    public Hash256? Announced => Volatile.Read(ref _announced)?.Block;
 
     /// <summary>Describes the peer for the sync.</summary>
     public SyncPeer Describe(uint height, Hash256? announced)
@@ -115,12 +107,28 @@ public abstract class BlockPeer(RelayPeer link)
 
     public void SendHeaders(HeaderRange range) => link.Send(new HeadersMessage((uint)range.Start, new HeaderList(range.Blob.Span)));
 
+    /// <summary>Numbers a block that the peer announces or pushes at this moment.</summary>
+    internal Announcement Number(Hash256 block) => new(block, Interlocked.Increment(ref _announcements));
+
+    /// <summary>Sets <see cref="Announced"/>, unless that has a later block: the chain's verdicts come in any order.</summary>
+    internal void Record(Announcement announcement)
+    {
+        Merits.AnnouncedBlock();
+        while (Volatile.Read(ref _announced) is var last && (last is null || last.Number < announcement.Number))
+            Interlocked.CompareExchange(ref _announced, announcement, last);
+    }
+
     /// <summary>Credits the peer with a new valid block. Fast blocks are reported in groups, because a report takes two calls.</summary>
     internal void NoteValid(int together)
     {
         if (Interlocked.Increment(ref _valid) % together == 0) Note(PeerEvent.ValidBlock, together);
     }
 }
+
+/// <summary>A block that a peer has.</summary>
+/// <param name="Block">Its hash.</param>
+/// <param name="Number">Its place among the blocks that the peer has announced or pushed, from 1; 0 for an answer to a request.</param>
+internal sealed record Announcement(Hash256 Block, long Number);
 
 /// <summary>Why a block has arrived.</summary>
 public enum BlockArrival

@@ -58,7 +58,7 @@ public sealed class BlockRelay
                 peer.Merits.BroughtBlock();   // before it is validated, because a bad one closes the connection
                 break;
             case BlockArrival.Pushed:
-                _ = _unasked.Offer(peer, hash, block.Block);
+                _ = _unasked.Offer(peer, peer.Number(hash), block.Block);
                 break;
             default:
                 OnDropped(peer, hash);
@@ -70,7 +70,7 @@ public sealed class BlockRelay
     public void OnDropped(BlockPeer peer, Hash256 hash)
     {
         peer.Known.Add(hash);
-        _unasked.LeaveToSync(peer, hash);
+        _unasked.LeaveToSync(peer, peer.Number(hash));
     }
 
     /// <summary>Handles 1 to 8 headers that answer no request.</summary>
@@ -82,7 +82,7 @@ public sealed class BlockRelay
         var announced = BlockHeader.HashOf(last);
         peer.Known.Add(announced);
         var isRoutine = _context.HasFastBlocks && peer.Announced is not null;
-        peer.Announced = announced;
+        peer.Record(peer.Number(announced));
         if (IsSealed) peer.Clock?.Announced(BlockHeader.Read(last).Timestamp);
         if (height >= peer.ClaimedHeight) peer.ClaimedHeight = height;
         if (headers.Count == 1 && _fetch.TryFetch(peer, height, last, announced)) return;

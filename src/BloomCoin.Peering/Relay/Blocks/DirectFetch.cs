@@ -70,6 +70,6 @@ internal sealed class DirectFetch(IRelayContext context, IBlockHost host, Unaske
             peer.Note(PeerEvent.SlowResponse, 1);
         await ((Task)answer).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         if (answer is { IsCompletedSuccessfully: true, Result: { Blob.Length: > 0 } block })
-            await unasked.Offer(peer, hash, block.Split()[0].Span);
+            await unasked.Offer(peer, new Announcement(hash, Number: 0), block.Split()[0].Span);
     }
 }

@@ -35,9 +35,9 @@ internal sealed class UnaskedBlocks(IRelayContext context, IBlockHost host)
     }
 
     /// <summary>Records that a peer has a block, and tells the sync at once, which requests the block if it is missing here.</summary>
-    public void LeaveToSync(BlockPeer peer, Hash256 hash)
+    public void LeaveToSync(BlockPeer peer, Announcement news)
     {
-        peer.Announced = hash;
+        peer.Record(news);
         host.ReportSoon();
     }
 
@@ -45,50 +45,50 @@ internal sealed class UnaskedBlocks(IRelayContext context, IBlockHost host)
     /// Offers a block to the chain, unless it was accepted before or is being validated, and applies the result to the peer. The task
     /// completes after that, and does not fail.
     /// </summary>
-    public Task Offer(BlockPeer peer, Hash256 hash, ReadOnlySpan<byte> block)
+    public Task Offer(BlockPeer peer, Announcement news, ReadOnlySpan<byte> block)
     {
-        if (!TryBegin(hash))
+        if (!TryBegin(news.Block))
         {
             // If the body that is being validated turns out to be bad, the sync can request the block from this peer.
-            peer.Announced = hash;
+            peer.Record(news);
             return Task.CompletedTask;
         }
 
         if (!peer.TryBeginValidation(block.Length))
         {
-            End(hash, isAccepted: false);
+            End(news.Block, isAccepted: false);
             context.Log.UnaskedBlockLeft(peer.Address, "too many others are being validated");
-            LeaveToSync(peer, hash);
+            LeaveToSync(peer, news);
             return Task.CompletedTask;
         }
 
         var batch = new BlockBatchBuilder();
         batch.Add(block);
-        return Offer(peer, hash, batch.Build());
+        return Offer(peer, news, batch.Build());
     }
 
-    private async Task Offer(BlockPeer peer, Hash256 hash, BlockBatch block)
+    private async Task Offer(BlockPeer peer, Announcement news, BlockBatch block)
     {
         try
         {
             var redefined = host.Redefined;
-            var report = await host.Offer(block, hash, peer);
-            End(hash, isAccepted: report.Refusal is null);
+            var report = await host.Offer(block, news.Block, peer);
+            End(news.Block, isAccepted: report.Refusal is null);
             if (report.Refusal is { } refusal)
             {
-                OnRefused(peer, hash, refusal, block, redefined);
+                OnRefused(peer, news, refusal, block, redefined);
             }
             else if (report.New > 0)
             {
                 peer.NoteValid(together: context.HasFastBlocks ? context.Network.Heights(seconds: 10) : 1);
-                if (report.Tip.Hash == hash) peer.Merits.BroughtBlock();
+                if (report.Tip.Hash == news.Block) peer.Merits.BroughtBlock();
             }
         }
         catch (Exception exception)
         {
-            End(hash, isAccepted: false);
+            End(news.Block, isAccepted: false);
             context.Log.UnaskedBlockFailed(exception);
-            LeaveToSync(peer, hash);   // the sync requests it when the chain answers again
+            LeaveToSync(peer, news);   // the sync requests it when the chain answers again
         }
         finally
         {
@@ -96,7 +96,7 @@ internal sealed class UnaskedBlocks(IRelayContext context, IBlockHost host)
         }
     }
 
-    private void OnRefused(BlockPeer peer, Hash256 hash, BlockRefusal refusal, BlockBatch block, Task redefined)
+    private void OnRefused(BlockPeer peer, Announcement news, BlockRefusal refusal, BlockBatch block, Task redefined)
     {
         var reason = $"rule {refusal.Rule}: {refusal.Reason}";
         if (refusal.Kind == RefusalKind.UnknownSealer) peer.Link.NoteOtherDefinition();
@@ -104,16 +104,16 @@ internal sealed class UnaskedBlocks(IRelayContext context, IBlockHost host)
         {
             case RefusalKind.UnknownSealer when peer.Link.Rank.IsChosen():
                 peer.UnknownSealer = UnknownSealer.Of(block.Split()[0], context.Time.GetTimestamp());
-                LeaveToSync(peer, hash);   // the sync requests it again until the definition has changed
+                LeaveToSync(peer, news);   // the sync requests it again until the definition has changed
                 break;
             case RefusalKind.UnknownSealer or RefusalKind.NotNews when peer.Link.KnowsAmendments:
-                _ = AwaitProof(peer, hash, refusal.Kind, reason, redefined);
+                _ = AwaitProof(peer, news, refusal.Kind, reason, redefined);
                 break;
             case RefusalKind.Invalid or RefusalKind.Condemned or RefusalKind.UnknownSealer:
                 peer.Punish(reason);
                 break;
             case RefusalKind.Orphan or RefusalKind.TooEarly:
-                LeaveToSync(peer, hash);   // the sync requests its ancestors, from this peer first, or the block again in time
+                LeaveToSync(peer, news);   // the sync requests its ancestors, from this peer first, or the block again in time
                 break;
             default:
                 context.Log.UnaskedBlockLeft(peer.Address, reason);
@@ -125,13 +125,13 @@ internal sealed class UnaskedBlocks(IRelayContext context, IBlockHost host)
     /// Postpones the verdict on a block whose sender may have adopted an amendment a moment earlier. If the definition changes in time, the
     /// sync requests the block again.
     /// </summary>
-    private async Task AwaitProof(BlockPeer peer, Hash256 hash, RefusalKind kind, string reason, Task redefined)
+    private async Task AwaitProof(BlockPeer peer, Announcement news, RefusalKind kind, string reason, Task redefined)
     {
         await redefined.WaitAsync(OtherDefinition.ProofTimeout, context.Time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         if (redefined.IsCompleted)
         {
-            LeaveToSync(peer, hash);
+            LeaveToSync(peer, news);
         }
         else if (kind == RefusalKind.UnknownSealer)
         {
@@ -139,7 +139,7 @@ internal sealed class UnaskedBlocks(IRelayContext context, IBlockHost host)
         }
         else
         {
-            peer.Announced = hash;   // the chain could stall without this block after a later adoption, and nobody would send it again
+            peer.Record(news);   // the chain could stall without this block after a later adoption, and nobody would send it again
             context.Log.UnaskedBlockLeft(peer.Address, reason);
         }
     }
