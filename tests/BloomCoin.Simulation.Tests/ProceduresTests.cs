@@ -16,6 +16,7 @@ public sealed class ProceduresTests
     [InlineData("1-open:LoseDisk")]                              // the standby only dials in
     [InlineData("1-open:AddSeed,Blackout")]                      // nodes share an address, and the backup has not met the seed
     [InlineData("2-private:Switch,RemoveAddress,BackUp,RestoreOwn@Second")]   // the standby no longer proves its member key
+    [InlineData("1-private:Crash@Shop,NewMemberKey@Shop")]       // the node is down when it gets its new key
     public void A_key_that_moves_neither_contradicts_itself_nor_stops_payments(string name)
     {
         var (result, story) = Tell(Procedure.Parse(name)!);

@@ -157,13 +157,13 @@ internal sealed class Runbook(Sites sites, FaultModel model, Attendant attendant
     private void ChangeMemberKey(Site site)
     {
         var (before, after) = (site.MemberKey, sites.NewKey().Address);
-        site.MemberKey = after;
         if (sites.File.Members is { } members)
         {
             MakeWhole();
             sites.Redefine(sites.File with { Members = [.. members.Select(key => key == before ? after : key)] });
         }
 
+        site.MemberKey = after;   // only now, because the network refuses a node that starts with a key that is not listed yet
         Start(site);
         attendant.Pass(Sites.MeetingTime);
     }
