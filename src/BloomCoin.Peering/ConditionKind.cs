@@ -57,7 +57,7 @@ public enum ConditionKind
 
     /// <summary>The silo's work waits for the processor, which is throttled, shared or too small for the load.</summary>
     /// <remarks>Raise the processor limit of the container, move other work off the machine, or add a gateway.</remarks>
-    // Tests: SlownessTests, SlowPartsTests.
+    // Tests: SlownessTests, SlowProcessorTests.
     ProcessorSlow = 7,
 
     /// <summary>A silo's calls to the silo of the chain are slow, although no silo reports a slow processor.</summary>

@@ -139,7 +139,7 @@ internal sealed class SlowNetwork(SlowNode role, SlowPart part, PostgreSqlServer
             await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        await process.Continue();
+        if (!process.HasExited) await process.Continue();
     }
 
     private async Task EndSlowing()

@@ -14,7 +14,7 @@ namespace BloomCoin.Node.Tests.Slowness;
 public sealed class SlowPartsTests(PostgreSqlServer server, ITestOutputHelper output)
 {
     private const string Answers = "the database is slow: each answer", Commits = "the database is slow: each commit";
-    private const string Processor = "the processor is slow", SiloLink = "the link to silo-0 is slow", PeerLink = "the link to a peer";
+    private const string SiloLink = "the link to silo-0 is slow", PeerLink = "the link to a peer";
 
     /// <summary>The least time for each delay. BLOOM_SLOW_SECONDS makes it longer, for figures.</summary>
     private static readonly TimeSpan Stretch = TimeSpan.FromSeconds(
@@ -29,9 +29,6 @@ public sealed class SlowPartsTests(PostgreSqlServer server, ITestOutputHelper ou
     [InlineData(SlowNode.OnlySealer, SlowPart.Answers, Answers, 0, 5, 20, 60, 100, 250)]
     [InlineData(SlowNode.OneOfFour, SlowPart.Answers, Answers, 0, 20, 60, 100)]
     [InlineData(SlowNode.Gateway, SlowPart.Answers, Answers, 0, 20, 100)]
-    [InlineData(SlowNode.Reader, SlowPart.Processor, Processor, 0, 60, 300)]
-    [InlineData(SlowNode.OneOfFour, SlowPart.Processor, Processor, 0, 60, 300)]
-    [InlineData(SlowNode.Gateway, SlowPart.Processor, Processor, 0, 60, 300)]
     [InlineData(SlowNode.Gateway, SlowPart.SiloLink, SiloLink, 0, 20, 200)]
     [InlineData(SlowNode.Reader, SlowPart.PeerLink, PeerLink, 0, 100, 600)]
     [InlineData(SlowNode.OneOfFour, SlowPart.PeerLink, PeerLink, 0, 100, 600)]
@@ -65,7 +62,7 @@ public sealed class SlowPartsTests(PostgreSqlServer server, ITestOutputHelper ou
         Assert.InRange(log.Count(line => levels.Any(line.Contains)), 1, 20);
     }
 
-    private async Task Sweep(PostgreSqlServer database, SlowNode node, SlowPart part, string words, int[] delays)
+    internal async Task Sweep(PostgreSqlServer database, SlowNode node, SlowPart part, string words, int[] delays)
     {
         var time = TimeProvider.System;
         await using var network = new SlowNetwork(node, part, database);
