@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Runtime.Versioning;
 using BloomCoin.Keys;
 using BloomCoin.Node.Tests.Web;
@@ -137,7 +138,7 @@ public sealed class ShopTests(ShopNode network)
                 using var answer = await Http.SendAsync(request);
                 return ($"{answer.Headers.Location}", await answer.Content.ReadAsStringAsync());
             }
-            catch (HttpRequestException)
+            catch (Exception failure) when (failure is HttpRequestException or SocketException)   // the latter if killed while connecting
             {
                 await _process!.Exit();
                 await Revive();
