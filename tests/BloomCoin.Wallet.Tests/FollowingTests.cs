@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 
 namespace BloomCoin.Wallet.Tests;
 
@@ -31,17 +32,30 @@ public sealed class FollowingTests
         Assert.Equal(waits ? null : typeof(NodeException), failure?.GetType());
     }
 
+    [Fact]
+    public async Task Following_outlasts_a_node_that_ends_while_the_connection_opens()
+    {
+        using var streams = new Streams("id: start\n\n:\n\n", null, "data: {\"state\": \"final\", \"payer\": \"alice\"}\n\n")
+        {
+            Outage = new SocketException((int)SocketError.NotConnected),
+        };
+        using var api = new NodeApi(new Uri("http://127.0.0.1/"), token: null, new SkippingTime(), streams);
+        Assert.Equal("alice", (await api.FollowPayments(TestBlocks.Bob).FirstAsync()).Payer);
+    }
+
     /// <summary>Answers each request with the next stream, or not at all in place of a null; and then with 409.</summary>
     private sealed class Streams(params string?[] streams) : HttpMessageHandler
     {
         public List<Uri> Asked { get; } = [];
+
+        public Exception Outage { get; init; } = new HttpRequestException("refused");
 
         protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
         {
             Asked.Add(request.RequestUri!);
             var (status, body) = Asked.Count > streams.Length
                 ? (HttpStatusCode.Conflict, new StringContent("{\"detail\": \"behind\"}", null, "application/problem+json"))
-                : (HttpStatusCode.OK, new StringContent(streams[Asked.Count - 1] ?? throw new HttpRequestException("refused")));
+                : (HttpStatusCode.OK, new StringContent(streams[Asked.Count - 1] ?? throw Outage));
             return Task.FromResult(new HttpResponseMessage(status) { Content = body });
         }
     }

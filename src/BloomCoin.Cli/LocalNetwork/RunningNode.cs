@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
+using System.Net.Sockets;
 using System.Runtime.InteropServices;
 
 namespace BloomCoin.Cli.LocalNetwork;
@@ -102,7 +103,8 @@ internal sealed partial class RunningNode : IAsyncDisposable
             using var answer = await http.GetAsync(new Uri(page, "health/ready"), cancellation);
             return answer.IsSuccessStatusCode;
         }
-        catch (Exception exception) when (exception is HttpRequestException or TaskCanceledException { InnerException: TimeoutException })
+        catch (Exception exception) when (exception is HttpRequestException or SocketException
+            or TaskCanceledException { InnerException: TimeoutException })
         {
             return false;
         }

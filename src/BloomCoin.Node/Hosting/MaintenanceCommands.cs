@@ -122,7 +122,7 @@ internal static class MaintenanceCommands
             Print(!answer.IsSuccessStatusCode ? $"not ready: {text}" : text == nameof(HealthStatus.Healthy) ? "ready" : $"ready, but needs attention: {text}");
             return answer.IsSuccessStatusCode ? 0 : 1;
         }
-        catch (Exception exception) when (exception is HttpRequestException or TaskCanceledException)
+        catch (Exception exception) when (exception is HttpRequestException or SocketException or TaskCanceledException)
         {
             Print(exception is TaskCanceledException ? $"no answer within {HealthTimeout.TotalSeconds:0} s" : exception.Message);
             return 1;

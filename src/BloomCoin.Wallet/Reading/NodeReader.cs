@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
+using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
@@ -189,6 +190,10 @@ internal sealed record NodeReader(HttpClient Http, Uri Node, TimeProvider Time)
         catch (HttpRequestException failure)
         {
             throw target == asked ? NodeException.Of(failure, Node) : Unanswered($": {failure.GetBaseException().Message}", failure);
+        }
+        catch (SocketException reset)   // HttpClient does not wrap the reset of a connection that it has just opened
+        {
+            throw Unanswered($": {reset.Message}", reset);
         }
         catch (OperationCanceledException late) when (!cancellation.IsCancellationRequested)
         {
