@@ -31,8 +31,9 @@ internal static class GatewaysBenchmark
             if (!Sizes.IsSmoke) return;
         }
 
-        await using var cluster = await ScaledCluster.Start(
-            BlockLoad.PeersOfAGateway, paymentsPerSecond: 10, blockTime: 2, "--Bloom:Gateway:RateLimits:PHASE=0");
+        // The turns leave some gateways without peers on purpose, so the full gateways must not shed theirs.
+        string[] settings = ["--Bloom:Gateway:RateLimits:PHASE=0", "--Bloom:Gateway:Balance=false"];
+        await using var cluster = await ScaledCluster.Start(BlockLoad.PeersOfAGateway, paymentsPerSecond: 10, blockTime: 2, settings);
         await Grow(cluster);
         quota?.Assign(cluster.Gateways.Select(gateway => gateway.Process.Id));
 
@@ -42,9 +43,18 @@ internal static class GatewaysBenchmark
             $"| work | gateways with load | within {Bound.TotalMilliseconds} ms | in the worst and the best turn | relative to one gateway "
             + "| late | cores: all gateways | compute silo | PostgreSQL | load and sealer | calls at the compute silo, a second |");
         Console.WriteLine("|---|---|---|---|---|---|---|---|---|---|---|");
-        using (var load = new QueryLoad(cluster)) await Compare("balances a second", load, cluster, quota);
-        using (var load = new PhaseLoad(cluster)) await Compare("PHASEs a second", load, cluster, quota);
-        using (var load = new BlockLoad(cluster)) await Compare("peers that hear of a block", load, cluster, quota);
+        try
+        {
+            using (var load = new QueryLoad(cluster)) await Compare("balances a second", load, cluster, quota);
+            using (var load = new PhaseLoad(cluster)) await Compare("PHASEs a second", load, cluster, quota);
+            using (var load = new BlockLoad(cluster)) await Compare("peers that hear of a block", load, cluster, quota);
+        }
+        finally
+        {
+            // A peer that loses its connection ends the benchmark, and only its gateway knows the reason.
+            Console.WriteLine($"Connections that the gateways closed: {await cluster.DescribeClosed()}.");
+        }
+
         Console.WriteLine("If no peer hears of a block late, the gateways could serve more peers than the table says.");
         Console.WriteLine();
     }
@@ -67,7 +77,6 @@ internal static class GatewaysBenchmark
 
     private static async Task Compare(string work, IGatewayLoad load, ScaledCluster cluster, ProcessorQuota? quota)
     {
-        // This warms the gateways. They also see that they have equally many peers, and shed none in the turns.
         await load.Connect(Counts[^1]);
         await load.Run(Warmup);
 

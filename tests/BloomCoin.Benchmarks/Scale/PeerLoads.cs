@@ -21,12 +21,11 @@ internal abstract class PeerLoad(ScaledCluster cluster, int peersOfAGateway) : I
         if (Peers.Count == wanted) return;
         while (Peers.Count > wanted) Peers.Pop().Dispose();
 
-        // Gateways that fill one after the other would shed peers, so they fill together.
         DrivenPeer[] added = [.. Enumerable.Range(Peers.Count, wanted - Peers.Count)
             .Select(number => new DrivenPeer(number, cluster.Gateways[number / peersOfAGateway].PeerPort))];
         Array.ForEach(added, Peers.Push);
-        foreach (var some in added.Index().OrderBy(peer => peer.Index % peersOfAGateway).Chunk(HandshakesAtOnce))
-            await Task.WhenAll(some.Select(peer => peer.Item.Start())).WaitAsync(Eventually.Limit, TimeProvider.System);
+        foreach (var some in added.Chunk(HandshakesAtOnce))
+            await Task.WhenAll(some.Select(peer => peer.Start())).WaitAsync(Eventually.Limit, TimeProvider.System);
 
         // The silos record in the background who came and went.
         await Task.Delay(Sizes.Seconds(peersOfAGateway / 1000.0), TimeProvider.System);
