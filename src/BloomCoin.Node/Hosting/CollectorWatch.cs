@@ -77,9 +77,9 @@ internal sealed partial class CollectorWatch(string signal, Func<HttpClient> cre
             Record(request.RequestUri!, FindRefusal(answer));
             return answer;
         }
-        catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException)
+        catch (Exception failure)
         {
-            Record(request.RequestUri!, failure is HttpRequestException ? failure.GetBaseException().Message : "it is too slow");
+            Record(request.RequestUri!, failure is OperationCanceledException ? "it is too slow" : failure.GetBaseException().Message);
             throw;
         }
     }

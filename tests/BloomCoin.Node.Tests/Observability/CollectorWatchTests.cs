@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using BloomCoin.Node.Hosting;
 using BloomCoin.Node.Tests.Processes;
 using Microsoft.AspNetCore.Http;
@@ -48,6 +49,18 @@ public sealed class CollectorWatchTests : IDisposable
     }
 
     [Fact]
+    public async Task A_connection_that_is_reset_as_it_opens_is_named()
+    {
+        using var reset = new Reset();
+        using var watch = new CollectorWatch("traces", () => new HttpClient(reset), () => _lines, _time);
+        using var exporter = watch.CreateExporterClient();
+
+        await Assert.ThrowsAsync<SocketException>(() => exporter.GetAsync(new Uri("http://127.0.0.1/")));
+
+        Assert.True(_lines.Says("does not take the traces, which are dropped: reset."));
+    }
+
+    [Fact]
     public async Task A_refusal_of_gRPC_after_the_body_is_named()
     {
         await using var collector = await Collector.Start(HttpProtocols.Http2);
@@ -87,5 +100,12 @@ public sealed class CollectorWatchTests : IDisposable
     {
         using var batch = new ByteArrayContent([1]);
         using var answer = await _exporter.PostAsync(new Uri(address), batch);
+    }
+
+    /// <summary>Fails as the handler of HttpClient does, which does not wrap this exception.</summary>
+    private sealed class Reset : HttpMessageHandler
+    {
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
+            throw new SocketException((int)SocketError.NotConnected, "reset");
     }
 }
