@@ -49,6 +49,12 @@ internal static class GatewaysBenchmark
             using (var load = new PhaseLoad(cluster)) await Compare("PHASEs a second", load, cluster, quota);
             using (var load = new BlockLoad(cluster)) await Compare("peers that hear of a block", load, cluster, quota);
         }
+        catch (Exception failure)
+        {
+            // If a gateway has died, the request below fails too, and its exception replaces this one.
+            Console.WriteLine($"The load has failed: {failure}");
+            throw;
+        }
         finally
         {
             // A peer that loses its connection ends the benchmark, and only its gateway knows the reason.
