@@ -75,22 +75,42 @@ internal sealed class NodeCalls(ResiliencePipeline retries, OpenConnections gate
         failure is SiloUnavailableException or TimeoutException or OrleansMessageRejectionException or ConnectionFailedException
         || failure.GetType() == typeof(OrleansException);
 
+    /// <remarks>Orleans does not stop an attempt whose answer was lost, so a later refusal says nothing about the call.</remarks>
     private async Task<T> Retry<T>(Func<Task<T>> call, TimeSpan limit, CancellationToken cancellation)
     {
+        Exception? lost = null;
         try
         {
-            if (!IsInSilo) return await retries.ExecuteAsync(stop => new ValueTask<T>(Attempt(call, limit, stop)), cancellation);
+            if (!IsInSilo) return await retries.ExecuteAsync(stop => Observe(Attempt(call, limit, stop)), cancellation);
 
             // The pipeline costs as much as a call within the silo, so it takes over only after a failure.
             cancellation.ThrowIfCancellationRequested();
             var first = Attempt(call, limit, cancellation);
             await ((Task)first).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return first.IsCompletedSuccessfully ? await first : await retries.ExecuteAsync(
-                stop => new ValueTask<T>(Interlocked.Exchange(ref first, null) ?? Attempt(call, limit, stop)), cancellation);
+                stop => Observe(Interlocked.Exchange(ref first, null) ?? Attempt(call, limit, stop)), cancellation);
         }
         catch (Exception failure) when (IsTransient(failure))
         {
             throw new NodeUnreachableException($"the node does not answer: {CallRetries.Attempts} attempts failed, the last one with: {failure.Message}", failure);
+        }
+        catch (Exception refusal) when (lost is not null && refusal is LimitExceededException or UnauthorizedAccessException)
+        {
+            throw new NodeUnreachableException(
+                $"the node did not answer and may have executed the call: {lost.Message}; a later attempt got: {refusal.Message}", lost);
+        }
+
+        async ValueTask<T> Observe(Task<T> attempt)
+        {
+            try
+            {
+                return await attempt;
+            }
+            catch (Exception failure) when (IsTransient(failure))
+            {
+                lost ??= failure;
+                throw;
+            }
         }
     }
 

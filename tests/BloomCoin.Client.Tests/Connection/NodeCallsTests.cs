@@ -4,6 +4,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Client.Connection;
 using BloomCoin.Client.Tests.Events;
 using Microsoft.AspNetCore.Connections;
+using Orleans.Runtime.Messaging;
 using Polly;
 
 namespace BloomCoin.Client.Tests.Connection;
@@ -35,6 +36,30 @@ public sealed class NodeCallsTests
         if (repeatsRefused) await call;
         else await Assert.ThrowsAsync<LimitExceededException>(() => call);
         Assert.Equal(calls, _call.Made);
+    }
+
+    [Theory, InlineData(true, false), InlineData(false, true)]
+    public async Task A_call_ends_as_not_carried_out_only_if_the_node_has_refused_every_attempt(bool repeatsRefused, bool isInSilo)
+    {
+        Exception[] losses =
+        [
+            new TimeoutException("late"), new SiloUnavailableException("gone"), new ConnectionFailedException("closed"),
+            new OrleansException("no silo"),
+        ];
+        for (var pattern = 0; pattern < 1 << CallRetries.Attempts; pattern++)
+        {
+            // Each bit says whether an attempt is lost. Every third pattern has a revoked token in place of a busy node.
+            Exception refusal = pattern % 3 == 2 ? new UnauthorizedAccessException("revoked") : new LimitExceededException("busy");
+            var script = Enumerable.Range(0, CallRetries.Attempts)
+                .Select(attempt => ((pattern >> attempt) & 1) == 1 ? losses[(pattern + attempt) % losses.Length] : refusal).ToList();
+            var call = new ScriptedCall();
+            script.ForEach(call.Failures.Enqueue);
+
+            var failure = await Record.ExceptionAsync(() => Calls(repeatsRefused, isInSilo).Retry(call.Make, default));
+
+            if (script.Take(call.Made).All(answer => answer == refusal)) Assert.Same(refusal, failure);
+            else Assert.IsType<NodeUnreachableException>(failure);
+        }
     }
 
     [Theory, InlineData(1, TransactionsClient.MaxSingles), InlineData(2, TransactionsClient.MaxBatches)]
