@@ -15,9 +15,7 @@ public sealed record TipNews([property: Id(0)] HeaderRange Headers, [property: I
     [Id(3)]
     public bool IsByVotes { get; init; }
 
-    /// <summary>Whether this node has a key, and another sealer is first in line for the next fast block.</summary>
-    [Id(4)]
-    internal bool IsOthersTurn { get; init; }
+    // Id 4 is taken: silos up to version 0.11.0 send a flag there, and read its absence as false.
 }
 
 /// <summary>New transactions.</summary>

@@ -21,9 +21,6 @@ internal sealed record TipChange(int Fork, ChainTip Replaced, IReadOnlyList<Stor
     /// <summary>Whether the anchor has moved the tip. It can then be worse than before, or one that was the tip already.</summary>
     public bool IsByVotes { get; init; }
 
-    /// <inheritdoc cref="TipNews.IsOthersTurn"/>
-    public bool IsOthersTurn { get; init; }
-
     /// <summary>The lowest height whose block changed.</summary>
     public int From => Fork + 1;
 
@@ -48,6 +45,6 @@ internal sealed record TipChange(int Fork, ChainTip Replaced, IReadOnlyList<Stor
         var newest = Blocks.Skip(Blocks.Count - HeadersMessage.MaxAnnounced).ToList();
         byte[] headers = [.. newest.SelectMany(block => block.Bytes[..BlockHeader.Length].ToArray())];
         var pushed = Blocks.Count == 1 && !IsByVotes ? Blocks[0].Bytes.ToArray() : null;
-        return new(new HeaderRange(newest[0].Height, headers), pushed, Source) { IsByVotes = IsByVotes, IsOthersTurn = IsOthersTurn };
+        return new(new HeaderRange(newest[0].Height, headers), pushed, Source) { IsByVotes = IsByVotes };
     }
 }

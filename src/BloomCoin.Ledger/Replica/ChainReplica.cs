@@ -1,7 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
-using BloomCoin.Chain.Rules;
 using BloomCoin.Ledger.Blocks;
 using BloomCoin.Ledger.Sealing;
 using BloomCoin.Ledger.Storage;
@@ -159,12 +158,9 @@ internal sealed class ChainReplica : IChainLink, IDisposable
 
     private async Task Publish(TipChange change)
     {
-        await _host.PublishTip(change with { IsOthersTurn = IsOthersTurn() });
+        await _host.PublishTip(change);
         if (change.IsByVotes || change.IsLoss) _host.ExaminePeers();   // the tip may have become worse
     }
-
-    private bool IsOthersTurn() => _setup is { Miner.Key: { } key, Parameters: { MinBlockTime: not null, Rules: SealedRules rules } }
-        && new BlockTemplate(Writer.End, rules, key).Wait != TimeSpan.Zero;
 
     private void Publish(FinalityNews news)
     {

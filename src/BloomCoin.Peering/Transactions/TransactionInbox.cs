@@ -30,7 +30,6 @@ public sealed class TransactionInbox(IRelayContext context, ITransactionHost hos
     private readonly ArrivalQueue _requested = new(Bounds.InboxOfStrangers), _unasked = new(Bounds.InboxOfStrangers);
     private readonly Signal _arrived = new(), _urgent = new();
     private readonly OncePerMinute _logDropped = new(context.Time);
-    private readonly TurnWait _wait = new(context.Network.MinBlockTime ?? TimeSpan.Zero, context.Time);
     private int _turn;
     private long _dropped, _logged;
 
@@ -78,13 +77,6 @@ public sealed class TransactionInbox(IRelayContext context, ITransactionHost hos
         return true;
     }
 
-    public void OnTip(int height, TipNews news)
-    {
-        using var locked = _lock.EnterScope();
-        _wait.OnTip(height, news, havePaymentsWaited: Waiting.Count > 0 && !HasEnough);
-        if (context.HasFastBlocks && _wait.Pause <= TimeSpan.Zero && Waiting.Count > 0) _urgent.Set();
-    }
-
     public async Task Run(CancellationToken stopping)
     {
         var interval = new BatchInterval(context.Time);
@@ -92,8 +84,7 @@ public sealed class TransactionInbox(IRelayContext context, ITransactionHost hos
         {
             await _arrived.Wait(stopping);
             if (Waiting.Count == 0) continue;   // they were part of the last batch
-            if (context.HasFastBlocks) await WaitForTurn(stopping);
-            else if (interval.Begin() is { Ticks: > 0 } wait) await _urgent.Wait(wait, context.Time, stopping);
+            if (interval.Begin() is { Ticks: > 0 } wait) await _urgent.Wait(wait, context.Time, stopping);
             while (await SubmitNext())
             {
             }
@@ -103,10 +94,9 @@ public sealed class TransactionInbox(IRelayContext context, ITransactionHost hos
     /// <summary>Submits the next batch. Returns false if nothing is pending.</summary>
     public async Task<bool> SubmitNext()
     {
-        var (batch, confirmed) = TakeBatch();
+        var batch = TakeBatch();
         LogDropped();
-        foreach (var arrival in confirmed) requests.Complete(arrival.Transaction.Id.ToArray(), isNew: false);
-        if (batch.Count == 0) return confirmed.Count > 0;
+        if (batch.Count == 0) return false;
         using var span = Instrumentation.StartTrace("bloom.transactions.received", ActivityKind.Consumer);
         span?.SetTag("bloom.transactions", batch.Count);
         try
@@ -147,28 +137,16 @@ public sealed class TransactionInbox(IRelayContext context, ITransactionHost hos
         return senders;
     }
 
-    private async Task WaitForTurn(CancellationToken stopping)
-    {
-        while (!stopping.IsCancellationRequested)
-        {
-            TimeSpan wait;
-            lock (_lock) wait = _wait.Pause;
-            if (wait <= TimeSpan.Zero || await _urgent.Wait(wait, context.Time, stopping)) return;
-        }
-    }
-
-    /// <summary>Removes the next batch. The mempool need not judge those of its transactions that are in the tip already.</summary>
-    private (List<Arrival> Open, List<Arrival> Confirmed) TakeBatch()
+    private List<Arrival> TakeBatch()
     {
         using var locked = _lock.EnterScope();
-        if (Waiting.Count == 0) return ([], []);
+        if (Waiting.Count == 0) return [];
         ReadOnlySpan<ArrivalQueue> queues = [_chosen, _requested, _unasked];
         do _turn = (_turn + 1) % queues.Length;
         while (queues[_turn].Count == 0);
         var batch = queues[_turn].DequeueBatch(MaxBatch, MaxBatchBytes);
         if (!HasEnough) _urgent.Reset();
-        var inTip = _wait.OnBatch();
-        return (batch.FindAll(one => !inTip.Contains(one.Transaction.Id)), batch.FindAll(one => inTip.Contains(one.Transaction.Id)));
+        return batch;
     }
 
     private ArrivalQueue QueueOf(PeerRank rank, bool isRequested) => rank.IsChosen() ? _chosen : isRequested ? _requested : _unasked;

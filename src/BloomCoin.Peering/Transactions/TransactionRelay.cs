@@ -55,11 +55,7 @@ public sealed class TransactionRelay
 
     public void OnEnded(TransactionPeer peer) => Announcer.Spread.End(peer);
 
-    public void OnTip(TipNews news)
-    {
-        Inbox.OnTip(_context.Tip.Height, news);
-        Announcer.OnTip(news);
-    }
+    public void OnTip(TipNews news) => Announcer.OnTip(news);
 
     /// <summary>Announces transactions to the peers.</summary>
     public void OnNews(TransactionNews news)

@@ -31,67 +31,14 @@ public sealed class TransactionInboxTests : IRelayContext, ITransactionHost
 
     TipView IRelayContext.Tip => throw new NotSupportedException();
 
-    [Theory]
-    [InlineData(149, true, true, 1, false)]
-    [InlineData(150, true, true, 1, true)]
-    [InlineData(79, false, true, 1, false)]
-    [InlineData(80, false, true, 1, true)]
-    [InlineData(0, true, false, 1, true)]
-    [InlineData(0, true, true, TransactionInbox.Enough, true)]
-    public void Only_a_few_payments_of_sealers_wait_and_only_until_a_block_may_need_them(
-        int age, bool isOthersTurn, bool isSealer, int count, bool isPrompt)
+    [Fact]
+    public void After_a_pause_the_payments_of_a_sealer_do_not_wait()
     {
-        MoveTip(1, isOthersTurn);
-        _time.Advance(TimeSpan.FromMilliseconds(age));
-        MoveTip(1, isOthersTurn);   // a rival of the tip prolongs no wait
-        Add(isSealer, count);
-
-        _ = _inbox.Run(TestContext.Current.CancellationToken);
-
-        Assert.Equal(isPrompt, _firstBatch.Task.IsCompleted);
-    }
-
-    [Theory, InlineData(true, 150, true), InlineData(false, 0, true), InlineData(true, 80, false)]
-    public async Task The_time_or_the_payment_of_another_peer_or_the_own_turn_ends_the_wait(bool isSealer, int age, bool isOthersTurn)
-    {
-        MoveTip(1);
         Add(isSealer: true, count: 2);
-        _ = _inbox.Run(TestContext.Current.CancellationToken);
-
-        Add(isSealer, count: 1);
-        MoveTip(2, isOthersTurn);
-        _time.Advance(TimeSpan.FromMilliseconds(age));
-
-        Assert.Equal(3, await _firstBatch.Task.WaitAsync(TimeSpan.FromMinutes(3), TestContext.Current.CancellationToken));
-    }
-
-    [Theory, InlineData(149, 1), InlineData(150, 0)]
-    public async Task After_its_batch_a_sealer_waits_until_the_block_is_late(int later, int waiting)
-    {
-        MoveTip(1);
-        Add(isSealer: true, count: 2);
-        _time.Advance(TimeSpan.FromMilliseconds(150));
-        await _inbox.SubmitNext();
-        _time.Advance(TimeSpan.FromMilliseconds(later));
-        Add(isSealer: true, count: 1);
 
         _ = _inbox.Run(TestContext.Current.CancellationToken);
 
-        Assert.Equal(waiting, _inbox.Waiting.Count);
-    }
-
-    [Theory, InlineData(false, 1), InlineData(true, 3)]
-    public async Task Waiting_payments_are_dropped_only_while_the_tip_has_them(bool isTipReplaced, int submitted)
-    {
-        MoveTip(1);
-        Add(isSealer: true, count: 3);
-        var genesis = ChainParameters.Devnet.Genesis;
-        MoveTip(2, block: Block.Create(genesis.Header, genesis.Certificate, [PaymentOf(0), PaymentOf(2)]));
-        if (isTipReplaced) MoveTip(2);
-
-        await _inbox.SubmitNext();
-
-        Assert.Equal((submitted, 0), (await _firstBatch.Task, _inbox.Waiting.Count));
+        Assert.True(_firstBatch.Task.IsCompleted);
     }
 
     Task<SubmitReport> ITransactionHost.Submit(TransactionBatch transactions, Guid source)
@@ -106,12 +53,6 @@ public sealed class TransactionInboxTests : IRelayContext, ITransactionHost
 
     private static Transaction PaymentOf(uint output) =>
         Transaction.Create([new(new OutPoint(default, output), default)], [new(1, default)]);
-
-    private void MoveTip(int height, bool isOthersTurn = true, Block? block = null) =>
-        _inbox.OnTip(height, new TipNews(new HeaderRange(height, Array.Empty<byte>()), block?.Bytes.ToArray(), null)
-        {
-            IsOthersTurn = isOthersTurn,
-        });
 
     private void Add(bool isSealer, int count)
     {
