@@ -1,8 +1,8 @@
 namespace BloomCoin.Peering.Transactions;
 
 /// <summary>
-/// Decides how long transactions wait for others on a network without fast blocks: before the mempool validates them, and again before they
-/// are announced. After a pause they do not wait, so batches cost a lone payment no time. Not thread-safe.
+/// Decides how long transactions wait for others before they are announced on a network without fast blocks. After a pause they do not
+/// wait, so batches cost a lone payment no time. Not thread-safe.
 /// </summary>
 public sealed class BatchInterval(TimeProvider time)
 {

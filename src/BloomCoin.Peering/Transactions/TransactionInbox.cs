@@ -10,6 +10,8 @@ namespace BloomCoin.Peering.Transactions;
 /// signatures are checked on all cores.
 /// </summary>
 /// <remarks>
+/// A batch is what has arrived while the mempool was judging the last one. Nothing waits for a timer, because the node would meanwhile tell
+/// clients that it does not know a payment which it has received.
 /// Three queues take turns: trusted and outbound peers, what was requested from strangers, and what they send unasked. While a peer's line
 /// is full, nothing more is requested from it, so a backlog waits at the peers.
 /// </remarks>
@@ -19,8 +21,8 @@ namespace BloomCoin.Peering.Transactions;
 /// <param name="madeRoom">Called after the mempool has judged a batch.</param>
 public sealed class TransactionInbox(IRelayContext context, ITransactionHost host, TransactionRequests requests, Action madeRoom)
 {
-    /// <summary>The number of transactions for which a batch waits. It takes more if more are pending, up to the maximum.</summary>
-    public const int Enough = 100, MaxBatch = 500;
+    /// <summary>The most transactions in a batch.</summary>
+    public const int MaxBatch = 500;
 
     /// <summary>The size at which a batch is full, in bytes. Its last transaction may exceed it.</summary>
     public const int MaxBatchBytes = 1024 * 1024;
@@ -28,7 +30,7 @@ public sealed class TransactionInbox(IRelayContext context, ITransactionHost hos
     private readonly Lock _lock = new();
     private readonly ArrivalQueue _chosen = new(Bounds.InboxOfOthers);
     private readonly ArrivalQueue _requested = new(Bounds.InboxOfStrangers), _unasked = new(Bounds.InboxOfStrangers);
-    private readonly Signal _arrived = new(), _urgent = new();
+    private readonly Signal _arrived = new();
     private readonly OncePerMinute _logDropped = new(context.Time);
     private int _turn;
     private long _dropped, _logged;
@@ -51,8 +53,6 @@ public sealed class TransactionInbox(IRelayContext context, ITransactionHost hos
         }
     }
 
-    private bool HasEnough => Waiting is { Count: >= Enough } or { Bytes: >= MaxBatchBytes };
-
     /// <summary>Returns whether more transactions may be requested from a peer.</summary>
     public bool HasRoomFor(TransactionPeer peer)
     {
@@ -69,8 +69,6 @@ public sealed class TransactionInbox(IRelayContext context, ITransactionHost hos
                 _dropped++;
                 return false;
             }
-
-            if (HasEnough || (context.HasFastBlocks && !peer.IsBetweenSealers)) _urgent.Set();
         }
 
         _arrived.Set();
@@ -79,12 +77,9 @@ public sealed class TransactionInbox(IRelayContext context, ITransactionHost hos
 
     public async Task Run(CancellationToken stopping)
     {
-        var interval = new BatchInterval(context.Time);
         while (true)
         {
             await _arrived.Wait(stopping);
-            if (Waiting.Count == 0) continue;   // they were part of the last batch
-            if (interval.Begin() is { Ticks: > 0 } wait) await _urgent.Wait(wait, context.Time, stopping);
             while (await SubmitNext())
             {
             }
@@ -144,9 +139,7 @@ public sealed class TransactionInbox(IRelayContext context, ITransactionHost hos
         ReadOnlySpan<ArrivalQueue> queues = [_chosen, _requested, _unasked];
         do _turn = (_turn + 1) % queues.Length;
         while (queues[_turn].Count == 0);
-        var batch = queues[_turn].DequeueBatch(MaxBatch, MaxBatchBytes);
-        if (!HasEnough) _urgent.Reset();
-        return batch;
+        return queues[_turn].DequeueBatch(MaxBatch, MaxBatchBytes);
     }
 
     private ArrivalQueue QueueOf(PeerRank rank, bool isRequested) => rank.IsChosen() ? _chosen : isRequested ? _requested : _unasked;

@@ -21,7 +21,7 @@ internal sealed class NodeTransactions
 
     private readonly NetworkContext _network;
     private readonly Func<bool> _isWithholding;
-    private readonly BatchInterval _validating, _announcing;
+    private readonly BatchInterval _announcing;
     private readonly Dictionary<int, TimeSpan> _mempool = [];
     private readonly TransactionRequests _requests;
     private readonly TransactionSpread _spread;
@@ -34,7 +34,7 @@ internal sealed class NodeTransactions
     {
         (_network, _isWithholding) = (network, isWithholding);
         _spread = new TransactionSpread(MaxBehind, new AnnouncementBudget(bandwidth: 0, network.Time), network.Time);
-        (_validating, _announcing) = (new BatchInterval(network.Time), new BatchInterval(network.Time));
+        _announcing = new BatchInterval(network.Time);
         _requests = new TransactionRequests(txids => Task.FromResult<byte[]?>(Select(txids, isKnown: false)), network.Time);
     }
 
@@ -102,7 +102,7 @@ internal sealed class NodeTransactions
         }
     }
 
-    /// <summary>Handles a TX. Like a gateway, the node gathers some before its mempool validates them.</summary>
+    /// <summary>Handles a TX. As in a gateway, those that arrive during a validation form one batch.</summary>
     public void OnTransaction(int transaction, TransactionLink source)
     {
         TimesSent++;
@@ -110,7 +110,7 @@ internal sealed class NodeTransactions
         source.Known.Add(id);
         if (!_requests.Deliver(source, id) && !source.Admits(MessageType.Tx)) return;
         _arrived.Add((transaction, source));
-        if (_arrived.Count == 1) _network.Time.Schedule(_validating.Begin() + NetworkContext.Validation, Validate);
+        if (_arrived.Count == 1) _network.Time.Schedule(NetworkContext.Validation, Validate);
     }
 
     private static byte[] IdOf(int transaction)

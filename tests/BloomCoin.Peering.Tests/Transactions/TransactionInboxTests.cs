@@ -1,3 +1,4 @@
+using System.Threading.Channels;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Peering.Limits;
@@ -9,19 +10,22 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace BloomCoin.Peering.Tests.Transactions;
 
-/// <summary>spec/fast-blocks 4: when received payments go to the mempool, with blocks of 200 ms.</summary>
+/// <summary>When received payments go to the mempool. The clock stands still.</summary>
 public sealed class TransactionInboxTests : IRelayContext, ITransactionHost
 {
     private readonly FakeTimeProvider _time = new();
-    private readonly TaskCompletionSource<int> _firstBatch = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Channel<(int Count, TaskCompletionSource<SubmitReport> Report)> _batches =
+        Channel.CreateUnbounded<(int, TaskCompletionSource<SubmitReport>)>();
+
     private readonly TransactionInbox _inbox;
     private uint _made;
+    private uint? _minBlockTime;
 
     public TransactionInboxTests() =>
         _inbox = new(this, this, new TransactionRequests(Task.FromResult<byte[]?>, _time), madeRoom: () => { });
 
-    ChainParameters IRelayContext.Network { get; } =
-        ChainParameters.Sealed(NetworkDefinition.Devnet with { Quorum = 1, MinBlockTimeMs = 200 });
+    ChainParameters IRelayContext.Network =>
+        ChainParameters.Sealed(NetworkDefinition.Devnet with { Quorum = 1, MinBlockTimeMs = _minBlockTime });
 
     TimeProvider IRelayContext.Time => _time;
 
@@ -31,20 +35,32 @@ public sealed class TransactionInboxTests : IRelayContext, ITransactionHost
 
     TipView IRelayContext.Tip => throw new NotSupportedException();
 
-    [Fact]
-    public void After_a_pause_the_payments_of_a_sealer_do_not_wait()
+    [Theory, InlineData(true, true), InlineData(true, false), InlineData(false, true), InlineData(false, false)]
+    public async Task A_payment_waits_only_while_the_mempool_judges_the_last_batch(bool hasFastBlocks, bool isSealer)
     {
-        Add(isSealer: true, count: 2);
-
+        _minBlockTime = hasFastBlocks ? 200 : null;
         _ = _inbox.Run(TestContext.Current.CancellationToken);
+        for (var round = 0; round < 20; round++)
+        {
+            Add(isSealer, count: 1);
+            var first = await NextBatch();
+            Add(isSealer, count: 3);
+            first.Report.SetResult(new SubmitReport([]));
+            var second = await NextBatch();
+            second.Report.SetResult(new SubmitReport([]));
 
-        Assert.True(_firstBatch.Task.IsCompleted);
+            Assert.Equal((1, 3), (first.Count, second.Count));
+        }
+
+        Task<(int Count, TaskCompletionSource<SubmitReport> Report)> NextBatch() =>
+            _batches.Reader.ReadAsync().AsTask().WaitAsync(TimeSpan.FromMinutes(3), TestContext.Current.CancellationToken);
     }
 
     Task<SubmitReport> ITransactionHost.Submit(TransactionBatch transactions, Guid source)
     {
-        _firstBatch.TrySetResult(transactions.Split().Count);
-        return Task.FromResult(new SubmitReport([]));
+        var report = new TaskCompletionSource<SubmitReport>();
+        _batches.Writer.TryWrite((transactions.Split().Count, report));
+        return report.Task;
     }
 
     Task<byte[]> ITransactionHost.FindUnknown(byte[] txids) => throw new NotSupportedException();
