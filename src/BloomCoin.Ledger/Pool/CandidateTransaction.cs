@@ -128,5 +128,8 @@ internal sealed class CandidateTransaction
         : null;
 
     private void Close(SubmitOutcome outcome, int rule, string reason) =>
-        Verdict = new SubmitVerdict(Transaction?.Id, outcome, rule, reason, HasBadSignature: Fault == Faults.BadSignature);
+        Verdict = new SubmitVerdict(Transaction?.Id, outcome, rule, reason, HasBadSignature: Fault == Faults.BadSignature)
+        {
+            IsOrphan = IsOrphan,
+        };
 }

@@ -24,6 +24,9 @@ internal static class AddedFields
     /// <summary>The 63 phases of a contribution, in radians.</summary>
     public static AddedField<ContributionFacts, IReadOnlyList<double>> Phases { get; } = new("phases");
 
+    /// <summary>The <see cref="RefusalCause"/> of a transaction of a batch.</summary>
+    public static AddedField<SubmissionFacts, string> Cause { get; } = new(RefusalCause.Field);
+
     /// <summary>Adds the fields to the server's serializer, from which the OpenAPI document learns them too.</summary>
     public static void AddTo(JsonTypeInfo type)
     {
@@ -32,6 +35,7 @@ internal static class AddedFields
         Warning.AddTo(type);
         Silo.AddTo(type);
         Phases.AddTo(type);
+        Cause.AddTo(type);
     }
 }
 

@@ -20,6 +20,7 @@ internal static class ApiSchemas
         [(typeof(SearchFacts), "kind")] = ["block", "transaction", "address", "peer"],
         [(typeof(HealthFacts), "status")] = ["Healthy", "Degraded", "Unhealthy"],
         [(typeof(SubmissionFacts), "outcome")] = Enum.GetNames<SubmitOutcome>(),
+        [(typeof(SubmissionFacts), RefusalCause.Field)] = [RefusalCause.MissingInput],
     };
 
     /// <summary>The operations that answer a matching If-None-Match with 304.</summary>
@@ -81,6 +82,9 @@ internal static class ApiSchemas
             foreach (var type in answer.ContentTypes) response.Content.TryAdd(type, new OpenApiMediaType());
         }
 
+        AddCause(responses, "503");
+        if (operation.OperationId == "submitTransaction") AddCause(responses, "422");
+
         var problem = new OpenApiMediaType { Schema = new OpenApiSchemaReference("ProblemDetails", context.Document) };
         responses.TryAdd("default", new OpenApiResponse
         {
@@ -88,6 +92,21 @@ internal static class ApiSchemas
             Content = new Dictionary<string, OpenApiMediaType>(StringComparer.Ordinal) { ["application/problem+json"] = problem },
         });
     }
+
+    private static void AddCause(OpenApiResponses responses, string status)
+    {
+        if (!responses.TryGetValue(status, out var found) || found is not OpenApiResponse response) return;
+        response.Headers ??= new Dictionary<string, IOpenApiHeader>(StringComparer.Ordinal);
+        response.Headers[RefusalCause.Header] = new OpenApiHeader { Schema = DescribeCause() };
+    }
+
+    private static OpenApiSchema DescribeCause() => new()
+    {
+        Type = JsonSchemaType.String,
+        Enum = List([RefusalCause.Busy, RefusalCause.MissingInput]),
+        Description = "Why you may repeat the request. `busy`: the node has not carried it out. `missing_input`: the transaction spends "
+            + "an output that this node does not know; submit its parent, or repeat it.",
+    };
 
     /// <summary>Adds the members of <see cref="ProblemFacts"/> that routes send as extensions of the problem details.</summary>
     private static void DescribeProblems(OpenApiDocument document)
@@ -99,6 +118,7 @@ internal static class ApiSchemas
             Enum = List(Enum.GetNames<SubmitOutcome>()),
             Description = "Why a transaction was rejected.",
         };
+        properties[RefusalCause.Field] = DescribeCause();
         properties["rule"] = Of(JsonSchemaType.Integer, "The rule that a block or transaction breaks; 0 if it breaks none.");
         properties["height"] = Of(JsonSchemaType.Integer | JsonSchemaType.Null, "The height of the block that an import has rejected.");
         properties["rival"] = new OpenApiSchemaReference(nameof(BlockPlaceFacts), document)

@@ -60,7 +60,7 @@ internal sealed partial class NodeProblems(TimeProvider time, ILogger<NodeProble
         var minute = time.GetUtcNow().ToUnixTimeSeconds() / 60;
         if (Interlocked.Exchange(ref _loggedMinute, minute) != minute)
             LogUnavailable(log, Describe(context.Request), nameof(LimitExceededException), reason);
-        return TypedResults.Problem(Busy, statusCode: StatusCodes.Status503ServiceUnavailable).ExecuteAsync(context);
+        return Problem.Busy(context, Busy).ExecuteAsync(context);
     }
 
     /// <summary>Explains the errors that the framework answers by itself.</summary>
@@ -138,4 +138,16 @@ internal static class Problem
     public static ProblemHttpResult Malformed(string detail) => TypedResults.Problem(detail, statusCode: StatusCodes.Status400BadRequest);
 
     public static ProblemHttpResult Missing(string detail) => TypedResults.Problem(detail, statusCode: StatusCodes.Status404NotFound);
+
+    /// <summary>Refuses a request that was not carried out, and that the caller may repeat.</summary>
+    public static ProblemHttpResult Busy(HttpContext context, string detail) =>
+        TypedResults.Problem(detail, statusCode: StatusCodes.Status503ServiceUnavailable).WithCause(context, RefusalCause.Busy);
+
+    /// <summary>Adds a <see cref="RefusalCause"/> to a problem, and to the headers of its answer.</summary>
+    public static ProblemHttpResult WithCause(this ProblemHttpResult problem, HttpContext context, string cause)
+    {
+        problem.ProblemDetails.Extensions[RefusalCause.Field] = cause;
+        context.Response.Headers[RefusalCause.Header] = cause;
+        return problem;
+    }
 }

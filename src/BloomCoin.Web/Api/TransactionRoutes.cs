@@ -18,6 +18,8 @@ internal static class TransactionRoutes
     /// <summary>The most transactions in one request, and the maximum size of its body: over 4000 bytes for each transaction.</summary>
     private const int MaxBatch = 1000, MaxBatchBody = 8 << 20;
 
+    private const string WaitText = "The most seconds for which the answer waits until the transaction is final.";
+
     public static void Map(IEndpointRouteBuilder api)
     {
         api.MapGet("/transactions/{txid}", Get).WithName("getTransaction").WithSummary("Returns a transaction that is pending or in a block").WithTags("Transactions")
@@ -28,7 +30,8 @@ internal static class TransactionRoutes
             .Produces(StatusCodes.Status200OK, contentType: BlockTransfer.Binary).ProducesProblem(StatusCodes.Status404NotFound);
         api.MapGet("/transactions/{txid}/receipt", GetReceipt).WithName("getReceipt").WithTags("Transactions")
             .WithSummary("Returns the proof that a transaction is final")
-            .WithDescription("Anybody who has the definition of the network can verify it. If there is none, the answer 404 says why.")
+            .WithDescription("Anybody who has the definition of the network can verify it. If there is none, the answer 404 says why. "
+                + "`wait` also waits for a transaction that this node has not seen yet.")
             .ProducesProblem(StatusCodes.Status404NotFound);
         api.MapPost("/transactions", Submit).ForEverybody(whenClosed: Right.Pay)
             .WithName("submitTransaction").WithSummary("Submits a signed transaction").WithTags("Transactions")
@@ -48,8 +51,7 @@ internal static class TransactionRoutes
     private static async Task<Results<Ok<FoundTransactionFacts>, ProblemHttpResult>> Get(
         HttpContext http, IBloomClient node, PendingTransactions mempool, FinalityWaits waits,
         [Description("The transaction id, 64 hexadecimal digits.")] string txid,
-        [Description("The most seconds for which the answer waits until the transaction is final."), Range(0, FinalityWaits.MaxSeconds)]
-        int? wait,
+        [Description(WaitText), Range(0, FinalityWaits.MaxSeconds)] int? wait,
         CancellationToken cancellation)
     {
         if (!Hash256.TryParse(txid, out var id)) return Problem.Malformed($"{txid} is not a transaction id of 64 hexadecimal digits");
@@ -87,9 +89,13 @@ internal static class TransactionRoutes
     }
 
     private static async Task<Results<Ok<Receipt>, ProblemHttpResult>> GetReceipt(
-        IBloomClient node, [Description("The transaction id, 64 hexadecimal digits.")] string txid, CancellationToken cancellation)
+        HttpContext http, IBloomClient node, FinalityWaits waits,
+        [Description("The transaction id, 64 hexadecimal digits.")] string txid,
+        [Description(WaitText), Range(0, FinalityWaits.MaxSeconds)] int? wait,
+        CancellationToken cancellation)
     {
         if (!Hash256.TryParse(txid, out var id)) return Problem.Malformed($"{txid} is not a transaction id of 64 hexadecimal digits");
+        if (wait > 0) await waits.Wait(http, id, TimeSpan.FromSeconds(wait.Value), cancellation);
         var (receipt, whyNot) = await node.Chain.FindReceipt(id, cancellation);
         return receipt is null ? Problem.Missing($"there is no receipt: {whyNot}") : TypedResults.Ok(receipt);
     }
@@ -112,18 +118,19 @@ internal static class TransactionRoutes
     private static string Unknown(Hash256 id) => $"transaction {id} is neither pending nor in a block of the best chain";
 
     private static async Task<Results<Ok<SubmittedFacts>, ProblemHttpResult>> Submit(
-        IBloomClient node, PendingTransactions mempool, SignedTransaction transaction, CancellationToken cancellation)
+        HttpContext http, IBloomClient node, PendingTransactions mempool, SignedTransaction transaction, CancellationToken cancellation)
     {
         if (!HexDigits.TryParse(transaction.Hex, out var bytes)) return Problem.Malformed("hex is not an even number of hexadecimal digits");
         var (verdict, rival) = await node.SubmitOne(bytes, cancellation);
         mempool.Invalidate();
         if (verdict.IsHeld()) return TypedResults.Ok(new SubmittedFacts(verdict.Txid.ToString()!, verdict.Outcome != SubmitOutcome.Accepted, verdict.Height));
         KeyValuePair<string, object?>[] lost = rival is null ? [] : [new("rival", rival)];
-        return TypedResults.Problem(
+        var refusal = TypedResults.Problem(
             verdict.Explain(),
             statusCode: StatusCodes.Status422UnprocessableEntity,
             title: "The transaction was rejected",
             extensions: [new("outcome", verdict.Outcome.ToString()), new("rule", verdict.Rule), .. lost]);
+        return verdict.HasMissingInput() ? refusal.WithCause(http, RefusalCause.MissingInput) : refusal;
     }
 
     private static async Task<Results<Ok<SubmittedListFacts>, ProblemHttpResult>> SubmitAll(
@@ -139,7 +146,14 @@ internal static class TransactionRoutes
 
         var report = await node.Transactions.Submit(TransactionBatch.Of(all), cancellation);
         mempool.Invalidate();
-        return TypedResults.Ok(new SubmittedListFacts([.. report.Verdicts.Select(verdict =>
-            new SubmissionFacts(verdict.Txid?.ToString(), verdict.Outcome.ToString(), verdict.Height, verdict.IsHeld() ? null : verdict.Explain()))]));
+        return TypedResults.Ok(new SubmittedListFacts([.. report.Verdicts.Select(Describe)]));
+    }
+
+    private static SubmissionFacts Describe(SubmitVerdict verdict)
+    {
+        var facts = new SubmissionFacts(
+            verdict.Txid?.ToString(), verdict.Outcome.ToString(), verdict.Height, verdict.IsHeld() ? null : verdict.Explain());
+        if (verdict.HasMissingInput()) AddedFields.Cause.Attach(facts, RefusalCause.MissingInput);
+        return facts;
     }
 }

@@ -65,6 +65,23 @@ public sealed class SubmitTests : IAsyncLifetime
         Assert.Contains("which", verdict.Reason, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Only_a_transaction_whose_parent_is_unknown_has_a_missing_input()
+    {
+        var parent = _scene.Pay(1);
+        var child = _scene.Miner.Pay(parent, fee: 100);
+        var early = Assert.Single(await _scene.Submit(child));
+        var later = await _scene.Submit(Owner.Forge(_scene.Pay(2)), parent, child, _scene.Pay(1, fee: 7));
+
+        Assert.True(early.HasMissingInput());
+        Assert.True((early with { Reason = "in other words" }).HasMissingInput());
+        Assert.DoesNotContain(later, verdict => verdict.HasMissingInput());
+
+        var ofOlderSilo = new SubmitVerdict(early.Txid, early.Outcome, early.Rule, early.Reason);
+        Assert.Equal((early, true), (ofOlderSilo, ofOlderSilo.HasMissingInput()));
+        Assert.False((early with { RivalHeight = 5 }).HasMissingInput());
+    }
+
     [Fact]   // the parent can follow its child in the batch
     public async Task Parents_and_children_in_one_batch_are_accepted_in_any_order()
     {

@@ -1,0 +1,20 @@
+namespace BloomCoin.Api;
+
+/// <summary>
+/// The causes of refusals that a program may repeat. An answer has its cause in the header <see cref="Header"/>, and in the field
+/// <see cref="Field"/> of its problem details. Nodes before version 0.12.0 send neither.
+/// </summary>
+public static class RefusalCause
+{
+    /// <summary>The name of the header.</summary>
+    public const string Header = "Bloom-Cause";
+
+    /// <summary>The name of the field, also in the result for one transaction of a batch.</summary>
+    public const string Field = "cause";
+
+    /// <summary>The node has not carried out the request, because too many others wait. The status is 503.</summary>
+    public const string Busy = "busy";
+
+    /// <summary>The transaction spends an output that this node does not know. Submit its parent, or repeat the request.</summary>
+    public const string MissingInput = "missing_input";
+}
