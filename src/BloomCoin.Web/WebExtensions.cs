@@ -105,6 +105,7 @@ public static class WebExtensions
         application.UseAuthentication();
         Use<ApiRate>();   // before the policies, so that it also limits guesses of tokens
         application.UseAuthorization();
+        application.Use(RequestBodies.Receive);
         Use<PaymentGate>();
         Use<AccessControl>();
         application.UseApiPage();

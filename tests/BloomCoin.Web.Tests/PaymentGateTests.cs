@@ -64,6 +64,26 @@ public sealed class PaymentGateTests : ITransactionsClient, IAsyncLifetime
     }
 
     [Fact]
+    public async Task Long_batches_for_which_there_is_no_room_to_wait_are_refused_only_after_the_pause_too()
+    {
+        const int PlacesOfLongBatch = 16, Count = (PaymentGate.MaxWaiting / PlacesOfLongBatch) + 10;
+        await FillPlaces(isBatch: true, CancellationToken.None);
+        var time = (FakeTimeProvider)_node.Services.GetRequiredService<TimeProvider>();
+        var start = time.GetTimestamp();
+        var answered = Task.WhenAll(Enumerable.Range(0, Count).Select(async _ =>
+        {
+            using var answer = await Post(isBatch: true, CancellationToken.None, padding: 70_000);
+            return (answer.StatusCode, IsLate: time.GetElapsedTime(start) >= PaymentGate.RefusalDelay);
+        }));
+        await Eventually.True("the requests are answered", () =>
+        {
+            time.Advance(PaymentGate.LongestWait / 10);
+            return answered.IsCompleted;
+        });
+        Assert.All(await answered, answer => Assert.Equal((HttpStatusCode.ServiceUnavailable, true), answer));
+    }
+
+    [Fact]
     public async Task Senders_whose_bodies_never_arrive_hold_no_place()
     {
         var slow = Enumerable.Range(0, PaymentGate.Places).Select(_ => new TcpClient()).ToList();
@@ -115,9 +135,10 @@ public sealed class PaymentGateTests : ITransactionsClient, IAsyncLifetime
             Assert.Equal((HttpStatusCode.ServiceUnavailable, "2"), (answer.StatusCode, $"{answer.Headers.RetryAfter}")));
     }
 
-    private async Task<HttpResponseMessage> Post(bool isBatch, CancellationToken cancellation)
+    private async Task<HttpResponseMessage> Post(bool isBatch, CancellationToken cancellation, int padding = 0)
     {
-        using var body = new StringContent(isBatch ? """{"hex":["00"]}""" : """{"hex":"00"}""", Encoding.UTF8, "application/json");
+        var json = isBatch ? """{"hex":["00"]}""" : """{"hex":"00"}""";
+        using var body = new StringContent(json.PadRight(padding), Encoding.UTF8, "application/json");
         return await _http.PostAsync(new Uri($"{_node.Address}/api/v1/transactions{(isBatch ? "/batch" : "")}"), body, cancellation);
     }
 }

@@ -9,7 +9,7 @@ namespace BloomCoin.Web.Api;
 /// </remarks>
 internal sealed class PaymentGate(NodeProblems problems, TimeProvider time) : IMiddleware, IDisposable
 {
-    /// <summary>The small requests of one kind that can be in progress, and those that can wait.</summary>
+    /// <summary>The places of one kind of request, and the places for which requests can wait. A small request takes one.</summary>
     public const int Places = 64, MaxWaiting = 1024;
 
     /// <summary>A long batch takes several places, but leaves room for three others.</summary>
@@ -53,36 +53,16 @@ internal sealed class PaymentGate(NodeProblems problems, TimeProvider time) : IM
 
     private static ConcurrencyLimiter NewLimiter() => new(new() { PermitLimit = Places, QueueLimit = MaxWaiting });
 
-    /// <summary>Waits for the whole body, so that a slow sender holds no place. Returns its length; null if it has broken off.</summary>
-    private static async ValueTask<long?> AwaitBody(HttpContext context)
-    {
-        try
-        {
-            while (true)
-            {
-                var read = await context.Request.BodyReader.ReadAsync(context.RequestAborted);
-                var length = read.Buffer.Length;
-                context.Request.BodyReader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
-                if (read.IsCompleted) return length;
-            }
-        }
-        catch (IOException failure) when (failure is not BadHttpRequestException { StatusCode: not StatusCodes.Status400BadRequest })
-        {
-            context.Abort();
-            return null;
-        }
-    }
-
     private async Task Admit(HttpContext context, RequestDelegate next, Caller caller)
     {
-        if (await AwaitBody(context) is not { } length) return;
+        var length = RequestBodies.LengthOf(context);   // the body has arrived, so a slow sender holds no place
         var (limiter, places) = caller.Route.IsBatch ? (_batches, (int)Math.Clamp(length / BytesPerPlace, 1, MostPlaces)) : (_singles, 1);
         using var lease = await Enter(limiter, places, caller.Left);
         if (caller.Left.IsCancellationRequested) context.Abort();
-        else await (lease is { IsAcquired: true } ? next(context) : problems.RefuseBusy(context, "too many payments are in progress"));
+        else await (lease is not null ? next(context) : problems.RefuseBusy(context, "too many payments are in progress"));
     }
 
-    /// <summary>Returns null if the wait was too long, or the caller has left.</summary>
+    /// <summary>Returns null if too many wait, the wait was too long, or the caller has left.</summary>
     private async ValueTask<RateLimitLease?> Enter(ConcurrencyLimiter limiter, int places, CancellationToken left)
     {
         if (limiter.AttemptAcquire(places) is { IsAcquired: true } free) return free;
@@ -90,7 +70,7 @@ internal sealed class PaymentGate(NodeProblems problems, TimeProvider time) : IM
         using var end = CancellationTokenSource.CreateLinkedTokenSource(left, timeout.Token);
         var waiting = limiter.AcquireAsync(places, end.Token).AsTask();
         await ((Task)waiting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!waiting.IsCanceled) return await waiting;
+        if (!waiting.IsCanceled && await waiting is { IsAcquired: true } lease) return lease;
         await Task.Delay(RefusalDelay, time, left).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return null;
     }

@@ -1,0 +1,86 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Http.Metadata;
+
+namespace BloomCoin.Web.Api;
+
+/// <summary>Receives the whole body of a request before its route runs, and ends a request whose upload breaks off.</summary>
+/// <remarks>
+/// The limit of a route counts the content of the body. Kestrel would count the framing of chunks too, so whether a long body passes would
+/// depend on the proxy. A route without a limit reads its body as a stream.
+/// </remarks>
+internal static class RequestBodies
+{
+    /// <summary>The bytes on the wire for a chunk of one byte: its length, the byte, and two line ends.</summary>
+    private const int WorstFraming = 6;
+
+    /// <summary>The bytes on the wire for the last, empty chunk.</summary>
+    private const int LastChunk = 5;
+
+    private static readonly PipeOptions WithoutPause = new(pauseWriterThreshold: 0, useSynchronizationContext: false);
+
+    /// <summary>Must come after the authorization, so that only a caller with the route's right can fill memory.</summary>
+    public static Task Receive(HttpContext context, RequestDelegate next) =>
+        context.GetEndpoint()?.Metadata.GetMetadata<IAcceptsMetadata>() is null ? next(context) : ReceiveAndRun(context, next);
+
+    /// <summary>Returns the length of the body that <see cref="Receive"/> has read.</summary>
+    public static long LengthOf(HttpContext context) => (context.Features.Get<IRequestBodyPipeFeature>() as WholeBody)?.Length ?? 0;
+
+    private static async Task ReceiveAndRun(HttpContext context, RequestDelegate next)
+    {
+        var server = context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>();
+        Pipe? copy = null;
+        try
+        {
+            if (server.MaxRequestBodySize is { } limit)
+            {
+                if (context.Request.ContentLength is null) server.MaxRequestBodySize = (WorstFraming * limit) + LastChunk;
+                copy = new Pipe(WithoutPause);
+                var length = await Copy(context.Request.BodyReader, copy.Writer, limit, context.RequestAborted);
+                context.Request.Body = copy.Reader.AsStream();
+                context.Features.Set<IRequestBodyPipeFeature>(new WholeBody(copy.Reader, length));
+            }
+
+            await next(context);
+        }
+        catch (ConnectionResetException)
+        {
+            context.Abort();   // or the server would try to read the rest, and log its failure
+        }
+        finally
+        {
+            if (copy is not null) await copy.Reader.CompleteAsync();
+        }
+    }
+
+    /// <remarks>Kestrel cannot end a request cleanly after a read that a token has cancelled, or that has left bytes unconsumed.</remarks>
+    private static async ValueTask<long> Copy(PipeReader body, PipeWriter copy, long limit, CancellationToken cancellation)
+    {
+        await using var cancel = cancellation.UnsafeRegister(static reader => ((PipeReader)reader!).CancelPendingRead(), body);
+        try
+        {
+            for (var length = 0L; ;)
+            {
+                var read = await body.ReadAsync(CancellationToken.None);
+                length += read.Buffer.Length;
+                if (length <= limit)
+                {
+                    foreach (var segment in read.Buffer) copy.Write(segment.Span);
+                }
+
+                body.AdvanceTo(read.Buffer.End);
+                if (length > limit) throw new BadHttpRequestException("the body is too long", StatusCodes.Status413PayloadTooLarge);
+                if (read.IsCompleted) return length;
+                cancellation.ThrowIfCancellationRequested();
+            }
+        }
+        finally
+        {
+            await copy.CompleteAsync();
+        }
+    }
+
+    private sealed record WholeBody(PipeReader Reader, long Length) : IRequestBodyPipeFeature;
+}

@@ -1,0 +1,111 @@
+using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using BloomCoin.Abstractions;
+using BloomCoin.Chain;
+using BloomCoin.Client;
+using BloomCoin.Testing;
+using Microsoft.AspNetCore.Http.Metadata;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace BloomCoin.Web.Tests;
+
+/// <summary>Bodies in chunks, and uploads that break off, on every route that has a body.</summary>
+public sealed class RequestBodyTests : ITransactionsClient, IAsyncLifetime
+{
+    private const string Token = "the token of these tests";
+
+    private NodeServer _node = null!;
+
+    private IEnumerable<RouteEndpoint> Routes => _node.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
+        .Where(route => route.Metadata.GetMetadata<IAcceptsMetadata>() is not null);
+
+    public async ValueTask InitializeAsync()
+    {
+        var node = SilentNode.Make();
+        node.Transactions = this;
+        _node = await NodeServer.Start(node.Client, Token, hasDashboard: false);
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        _node.Dispose();
+        return ValueTask.CompletedTask;
+    }
+
+    [Theory, InlineData(null), InlineData(1), InlineData(1000), InlineData(16 * 1024)]
+    public async Task The_limit_of_a_route_counts_the_content_and_not_the_chunks(int? chunk)
+    {
+        var limited = Routes.Where(route => LimitOf(route) is not null && (chunk != 1 || LimitOf(route) < 1 << 20)).ToList();
+        Assert.Contains(limited, route => route.RoutePattern.RawText == "/api/v1/transactions");
+        foreach (var route in limited)
+        {
+            var (path, limit) = (route.RoutePattern.RawText, (int)LimitOf(route)!);
+            var usual = await Post(route, length: 2, chunk: null);
+            Assert.NotEqual(413, usual);
+            Assert.Equal((path, usual, 413), (path, await Post(route, limit, chunk), await Post(route, limit + 1, chunk)));
+        }
+    }
+
+    [Fact]
+    public async Task The_framing_of_a_body_is_bounded_too()
+    {
+        var route = Routes.Single(route => route.RoutePattern.RawText == "/api/v1/transactions");
+        using var socket = await Begin(route, "Transfer-Encoding: chunked");
+        var sending = Send(socket, string.Concat(Enumerable.Repeat($"1;{new string('x', 1000)}\r\n \r\n", 1300)));
+        Assert.Equal(413, await ReadStatus(socket));
+        await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+    }
+
+    [Theory, InlineData(true, true), InlineData(true, false), InlineData(false, true), InlineData(false, false)]
+    public async Task An_upload_that_breaks_off_is_no_fault_of_the_node(bool isChunked, bool isReset)
+    {
+        Assert.True(Routes.Count() >= 7);
+        foreach (var route in Routes.SelectMany(route => Enumerable.Repeat(route, 10)))
+        {
+            using var socket = await Begin(route, $"Expect: 100-continue\r\n{(isChunked ? "Transfer-Encoding: chunked" : "Content-Length: 100")}");
+            Assert.Equal(100, await ReadStatus(socket));   // the node has begun to read the body
+            await Send(socket, isChunked ? "64\r\n{ " : "{ ");
+            await Post(Routes.Single(other => other.RoutePattern.RawText == "/api/v1/payees"), length: 2, chunk: null);   // lets it read
+            if (isReset) socket.Close(timeout: 0);
+        }
+
+        await _node.Services.GetRequiredService<IHost>().StopAsync(TestContext.Current.CancellationToken);   // waits for the requests
+        Assert.Empty(_node.Log.Where(line => !line.StartsWith("Information", StringComparison.Ordinal)).Distinct());
+    }
+
+    Task<SubmitReport> ITransactionsClient.Submit(TransactionBatch transactions, CancellationToken cancellation) =>
+        Task.FromResult(new SubmitReport([new(default(Hash256), SubmitOutcome.Accepted, 0, "")]));
+
+    private static long? LimitOf(RouteEndpoint route) => route.Metadata.GetMetadata<IRequestSizeLimitMetadata>()?.MaxRequestBodySize;
+
+    private static Task Send(Socket socket, string text) => new NetworkStream(socket).WriteAsync(Encoding.ASCII.GetBytes(text)).AsTask();
+
+    private static async Task<int> ReadStatus(Socket socket)
+    {
+        using var answer = new StreamReader(new NetworkStream(socket));
+        return int.Parse((await answer.ReadLineAsync().WaitAsync(Eventually.Limit))!.Split(' ')[1], CultureInfo.InvariantCulture);
+    }
+
+    /// <summary>Sends an empty JSON object of a length, and returns the status.</summary>
+    private async Task<int> Post(RouteEndpoint route, int length, int? chunk)
+    {
+        using var socket = await Begin(route, chunk is null ? $"Content-Length: {length}" : "Transfer-Encoding: chunked");
+        var body = $"{{{new string(' ', length - 2)}}}";
+        if (chunk is { } size) body = $"{string.Concat(body.Chunk(size).Select(part => $"{part.Length:x}\r\n{new string(part)}\r\n"))}0\r\n\r\n";
+        if (chunk is not null || !(length > LimitOf(route))) await Send(socket, body);   // a length that is too great is refused at once
+        return await ReadStatus(socket);
+    }
+
+    private async Task<Socket> Begin(RouteEndpoint route, string headers)
+    {
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        await socket.ConnectAsync(IPAddress.Loopback, new Uri(_node.Address).Port);
+        await Send(socket, $"POST {route.RoutePattern.RawText} HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {Token}\r\n"
+            + $"Content-Type: {route.Metadata.GetMetadata<IAcceptsMetadata>()!.ContentTypes[0]}\r\n{headers}\r\n\r\n");
+        return socket;
+    }
+}
