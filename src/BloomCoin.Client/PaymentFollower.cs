@@ -31,6 +31,9 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
     /// </summary>
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(3);
 
+    /// <summary>How long a current node may lack a payment of the position before the payment counts as undone.</summary>
+    public static readonly TimeSpan ArrivalTimeout = TimeSpan.FromSeconds(5);
+
     /// <summary>Lets one undone block be in memory at a time, because all followers of a process meet it at once.</summary>
     private static readonly SemaphoreSlim Turn = new(1, 1);
 
@@ -41,6 +44,12 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
 
     /// <summary>The pending transactions that pay the address and have been read.</summary>
     private readonly HashSet<Hash256> _read = [];
+
+    /// <summary>The transactions of the first position that this node has not shown yet. Another node may have reported them.</summary>
+    private readonly HashSet<Hash256> _unseen = [];
+
+    /// <summary>Ends the wait for <see cref="_unseen"/>; null while the node is not current.</summary>
+    private Task? _arrivalTimeout;
 
     /// <summary>The blocks up to which payments were reported as final, and as in a block.</summary>
     private NamedBlock _final, _last;
@@ -89,6 +98,8 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
         (_final, _awaited) = (new NamedBlock(start.Final, finalBlock ?? _last.Hash), start.Height);
         _forgotten = start.Height;
         foreach (var payment in unsettled) _unsettled[payment.Output] = payment;
+        _unseen.UnionWith(unsettled.Select(payment => payment.Output.TxId));
+        if (_last != _final) await WaitUntil(HasDecidedLastBlock, cancellation);
         Interlocked.Add(ref _rememberedInAll, _unsettled.Count);
         try
         {
@@ -192,26 +203,32 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
     {
         var catchUp = CatchUp.Of(node, time);
         do await catchUp.Wait(height, cancellation);
-        while (!await Reaches(height, cancellation) && !await catchUp.HasAllBlocks(cancellation));
+        while (!await WaitUntil(IsReached, cancellation) && !await catchUp.HasAllBlocks(cancellation));
+
+        async Task<bool> IsReached(CancellationToken limit) => (await node.Chain.GetTip(limit)).Height >= height;
     }
 
-    private async Task<bool> Reaches(int height, CancellationToken cancellation)
+    /// <summary>Returns false while the node has a rival of the last block that is not final, and so may still lose.</summary>
+    private async Task<bool> HasDecidedLastBlock(CancellationToken cancellation) =>
+        await node.Chain.ListBlocks(_last.Height, 1, cancellation) is not [var block]
+        || BlockHeader.HashOf(block.Header) == _last.Hash || BlockReading.IsFinal(block);
+
+    /// <summary>Waits for a state of the chain. Returns false after <see cref="CatchUpTimeout"/>.</summary>
+    private async Task<bool> WaitUntil(Func<CancellationToken, Task<bool>> isReached, CancellationToken cancellation)
     {
-        if (await IsReached(cancellation)) return true;
+        if (await isReached(cancellation)) return true;
         using var subscription = await AddressNews.Of(node, time).Subscribe(address, cancellation);
         using var timeout = new CancellationTokenSource(CatchUpTimeout, time);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
         try
         {
-            while (!await IsReached(end.Token)) await subscription.WaitToRetry(end.Token);
+            while (!await isReached(end.Token)) await subscription.WaitToRetry(end.Token);
             return true;
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
             return false;
         }
-
-        async Task<bool> IsReached(CancellationToken limit) => (await node.Chain.GetTip(limit)).Height >= height;
     }
 
     private async Task<ChainReorganisedException> DescribeMissing(int height, CancellationToken cancellation)
@@ -286,9 +303,7 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
         var confirmed = await node.Ledger.FindConfirmed(
             doubtful.Select(one => one.Output.TxId).Concat(paying.Except(_read)), cancellation);
         doubtful.RemoveAll(one => confirmed.Contains(one.Output.TxId) || waiting.Contains(one.Output.TxId));
-        var isPremature = doubtful.Count > 0 && !await CatchUp.Of(node, time).IsCurrent(reached: null, cancellation);
-        _mustReadAgain |= isPremature;   // a node that is cut off may never have had these payments
-        foreach (var payment in isPremature ? [] : doubtful)
+        foreach (var payment in await SelectDecided(doubtful, cancellation))
             yield return Report(payment with { State = PaymentState.Undone, Height = null });
 
         foreach (var txids in paying.Except(_read).Except(confirmed).ToArray().Chunk(PaymentHistory.AtOnce))
@@ -302,6 +317,23 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
                     yield return Report(payment with { Payer = payers[payment.Output.TxId] });
             }
         }
+    }
+
+    /// <summary>
+    /// Returns those of the missing payments that are undone. A node that is cut off may never have had any of them, and a current node
+    /// may be a moment behind the one that has made the position.
+    /// </summary>
+    private async Task<List<PaymentNews>> SelectDecided(List<PaymentNews> missing, CancellationToken cancellation)
+    {
+        _unseen.IntersectWith(missing.Select(payment => payment.Output.TxId));
+        if (missing.Count == 0) return missing;
+        var isCurrent = await CatchUp.Of(node, time).IsCurrent(reached: null, cancellation);
+        if (!isCurrent) _arrivalTimeout = null;
+        else if (_unseen.Count > 0) _arrivalTimeout ??= Task.Delay(ArrivalTimeout, time, CancellationToken.None);
+        if (_arrivalTimeout is { IsCompleted: true }) _unseen.Clear();
+        var decided = missing.FindAll(payment => isCurrent && !_unseen.Contains(payment.Output.TxId));
+        _mustReadAgain |= decided.Count < missing.Count;
+        return decided;
     }
 
     /// <summary>Reports the payments that have become final, and then those in newer blocks.</summary>

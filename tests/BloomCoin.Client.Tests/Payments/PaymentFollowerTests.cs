@@ -125,6 +125,46 @@ public sealed class PaymentFollowerTests
         Assert.Equal("Undone 500 INV-1", await Next(news));
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_node_that_is_a_moment_behind_calls_a_pending_payment_undone_only_after_a_wait(bool arrives)
+    {
+        var payment = PaidChain.Pay(1, (Shop, 500, "INV-1"));
+        _chain.Node.Waiting.Add(payment);
+        var last = await ReadUntil("Pending 500 INV-1");
+
+        var (other, time) = (new PaidChain(Shop), new PauseSkippingTime(PaymentFollower.ArrivalTimeout));
+        await using var news = Follow(last, other, time);
+        var next = Next(news);
+        await AwaitCalls(other, next);
+        if (arrives) other.Add(payment);
+        else time.Advance(PaymentFollower.ArrivalTimeout);
+        Assert.Equal(arrives ? "InBlock 500 INV-1 at 3" : "Undone 500 INV-1", await next);
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_payment_whose_block_has_a_rival_at_this_node_is_undone_only_if_the_rival_wins(bool rivalWins)
+    {
+        var payment = PaidChain.Pay(1, (Shop, 500, "INV-1"));
+        _chain.Add(payment);
+        var last = await ReadUntil("InBlock 500 INV-1 at 3");
+
+        var other = new PaidChain(Shop);
+        other.Add(payment);
+        other.Undo(1);
+        other.Add();
+        await using var news = Follow(last, other, new PauseSkippingTime(TimeSpan.FromSeconds(3)));
+        var next = Next(news);
+        await AwaitCalls(other, next);
+        if (rivalWins) other.Add();
+        else other.Node.Change(() =>
+        {
+            other.Undo(1);
+            other.Add(payment);
+            other.Add();
+        });
+        Assert.Equal(rivalWins ? "Undone 500 INV-1" : "Final 500 INV-1 at 3", await next);
+    }
+
     [Fact]
     public async Task A_node_that_is_behind_a_final_payment_refuses_and_never_calls_it_pending()
     {
@@ -326,8 +366,8 @@ public sealed class PaymentFollowerTests
         if (isValid) Assert.Equal(text, position.ToString());
     }
 
-    private IAsyncEnumerator<PaymentNews> Follow(PaymentPosition? after, PaidChain? chain = null) =>
-        new PaymentFollower((chain ?? _chain).Node, Shop, new PauseSkippingTime(TimeSpan.FromMinutes(1)))
+    private IAsyncEnumerator<PaymentNews> Follow(PaymentPosition? after, PaidChain? chain = null, TimeProvider? time = null) =>
+        new PaymentFollower((chain ?? _chain).Node, Shop, time ?? new PauseSkippingTime(TimeSpan.FromMinutes(1)))
             .Read(after, TestContext.Current.CancellationToken).GetAsyncEnumerator(TestContext.Current.CancellationToken);
 
     /// <summary>Waits until a follower has asked a node so often that it would have come to a result, and checks that it has not.</summary>
