@@ -73,6 +73,28 @@ internal sealed class ProxyProcess : IAsyncDisposable
         return proxy;
     }
 
+    /// <summary>Starts "nginx" or "Caddy" with the example for several nodes in deploy/, without HTTPS.</summary>
+    /// <param name="program">The proxy.</param>
+    /// <param name="nodes">Up to three nodes, as in 127.0.0.1:8080.</param>
+    public static async Task<ProxyProcess> Several(string program, IReadOnlyList<string> nodes)
+    {
+        var isNginx = program == "nginx";
+        var site = await File.ReadAllTextAsync(RepositoryFile.Path("deploy", "proxy", isNginx ? "nginx-several.conf" : "Caddyfile-several"));
+        for (var number = 1; number <= 3; number++)
+        {
+            var (example, line) = ($"10.0.0.{number}:8080", $"server 10.0.0.{number}:8080 fail_timeout=5s;");
+            site = number <= nodes.Count ? site.Replace(example, nodes[number - 1], StringComparison.Ordinal)
+                : site.Replace(isNginx ? line : example, "", StringComparison.Ordinal);
+        }
+
+        if (site.Contains("10.0.0.", StringComparison.Ordinal)) throw new InvalidOperationException("the example names further nodes");
+        var proxy = isNginx
+            ? await Nginx(new Uri($"http://{nodes[0]}"), site.Replace("listen 443 ssl;", "listen 80;", StringComparison.Ordinal))
+            : await new ProxyProcess().RunPlainCaddy(site);
+        proxy.Client.BaseAddress = new Uri($"http://127.0.0.1:{proxy._port}");
+        return proxy;
+    }
+
     /// <summary>Starts nginx.</summary>
     /// <param name="node">The address of the node.</param>
     /// <param name="site">The configuration of the site, which is for a node on port 8080; by default the example in deploy/.</param>
@@ -101,8 +123,7 @@ internal sealed class ProxyProcess : IAsyncDisposable
             .Replace($"{HostName} {{", $"https://{HostName}:{proxy._port} {{\n\tbind 127.0.0.1\n\ttls {proxy.In("certificate.pem")} {proxy.In("key.pem")}", StringComparison.Ordinal)
             .Replace("127.0.0.1:8080", node.Authority, StringComparison.Ordinal);
         if (cdn is not null) site = site.Replace("# trusted_proxies 192.0.2.0/24", $"trusted_proxies {cdn}", StringComparison.Ordinal);
-        await File.WriteAllTextAsync(proxy.In("Caddyfile"), $"{{\n\tadmin off\n\tauto_https disable_redirects\n}}\n{site}");
-        return await proxy.Run("caddy", "/usr/bin/caddy", "run", "--adapter", "caddyfile", "--config", proxy.In("Caddyfile"));
+        return await proxy.RunCaddy(site);
     }
 
     public async ValueTask DisposeAsync()
@@ -110,6 +131,15 @@ internal sealed class ProxyProcess : IAsyncDisposable
         Client.Dispose();
         if (_process is not null) await _process.DisposeAsync();
         Directory.Delete(_folder, recursive: true);
+    }
+
+    private Task<ProxyProcess> RunPlainCaddy(string site) =>
+        RunCaddy(site.Replace($"{HostName} {{", $"http://:{_port} {{\n\tbind 127.0.0.1", StringComparison.Ordinal));
+
+    private async Task<ProxyProcess> RunCaddy(string site)
+    {
+        await File.WriteAllTextAsync(In("Caddyfile"), $"{{\n\tadmin off\n\tauto_https disable_redirects\n}}\n{site}");
+        return await Run("caddy", "/usr/bin/caddy", "run", "--adapter", "caddyfile", "--config", In("Caddyfile"));
     }
 
     private async Task<ProxyProcess> Run(string name, string usual, params string[] arguments)

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Http.Json;
+using System.Text.Json.Nodes;
 using BloomCoin.Abstractions;
 using BloomCoin.Api;
 using BloomCoin.Chain;
@@ -25,6 +26,19 @@ public sealed class SubmissionTests
             [new(Txid.ToString(), "Accepted", null, null), new(null, "Invalid", null, "it breaks rule 1: too short"), new SubmissionFacts(Txid.ToString(), "Confirmed", 5, null)],
             facts.Transactions);
         Assert.Equal(["00", "0102", "03"], mempool.Submitted);
+    }
+
+    [Fact]
+    public async Task Only_the_transaction_of_a_batch_whose_parent_is_unknown_has_a_cause()
+    {
+        using var http = new HttpClient();
+        using var node = await Start(new Mempool
+        {
+            Verdicts = [new(Txid, SubmitOutcome.Invalid, 6, "it spends an output, which does not exist"), new(null, SubmitOutcome.Invalid, 1, "")],
+        });
+        using var answer = await Post(http, node, ["00", "01"]);
+        var results = (await answer.Content.ReadFromJsonAsync<JsonNode>(TestContext.Current.CancellationToken))!["transactions"]!.AsArray();
+        Assert.Equal(["missing_input", null], results.Select(result => (string?)result!["cause"]));
     }
 
     [Theory]
@@ -54,7 +68,7 @@ public sealed class SubmissionTests
 
     private sealed class Mempool : ITransactionsClient
     {
-        private static readonly SubmitVerdict[] Verdicts =
+        public SubmitVerdict[] Verdicts { get; init; } =
             [new(Txid, SubmitOutcome.Accepted, 0, ""), new(null, SubmitOutcome.Invalid, 1, "too short"), new(Txid, SubmitOutcome.Confirmed, 0, "", Height: 5)];
 
         public IReadOnlyList<string> Submitted { get; private set; } = [];
