@@ -68,6 +68,13 @@ public sealed class ChainStorage : IAsyncDisposable
     /// <summary>The folder of the SQLite files; null on PostgreSQL.</summary>
     public string? DataDirectory { get; private init; }
 
+    /// <summary>The failed fsync after which SQLite takes no write until it is opened again; null if there was none.</summary>
+    public string? LostWrites => Files.Select(file => file.Errors.LostWrites).FirstOrDefault(lost => lost is not null);
+
+    private IEnumerable<SqliteDataSource> Files => _owned.OfType<SqliteDataSource>();
+
+    private Action<string>? OnNotice { get; init; }
+
     /// <summary>Opens a PostgreSQL database, which several silos can share. It holds the chain and Orleans' tables.</summary>
     /// <param name="connectionString">
     /// Npgsql's connection string. Unless it sets other values, "Maximum Pool Size" is 20, "Max Auto Prepare" 64 (0 for a pooler without
@@ -160,6 +167,7 @@ public sealed class ChainStorage : IAsyncDisposable
             DataDirectory = directory,
             Mempool = mempool,
             Writers = mempool,
+            OnNotice = opening.OnNotice,
         };
         bool isOverwritten;
         try
@@ -184,6 +192,8 @@ public sealed class ChainStorage : IAsyncDisposable
             {
                 if (await SqliteObjects.DescribeTriggers(file, cancellation) is { } warning) opening.OnNotice?.Invoke(warning);
             }
+
+            if (storage.LostWrites is { } lost) throw new StorageException($"the data folder {directory} cannot be used: {lost}");
         }
         catch (Exception e)
         {
@@ -230,6 +240,10 @@ public sealed class ChainStorage : IAsyncDisposable
     /// <summary>Makes a sealer that starts on this database wait, because it may have voted since (spec/finality 4).</summary>
     public Task MarkRestored(CancellationToken cancellation = default) => _store.SetRestored(cancellation);
 
+    /// <summary>Returns a line for each SQLite database that has had I/O errors since the last call.</summary>
+    /// <remarks>When this object is disposed, the remaining lines go to <see cref="StorageOpening.OnNotice"/>.</remarks>
+    public IReadOnlyList<string> TakeDiskErrors() => [.. Files.Select(file => file.Errors.TakeReport()).OfType<string>()];
+
     public async ValueTask DisposeAsync()
     {
         foreach (var owned in _owned)
@@ -239,6 +253,8 @@ public sealed class ChainStorage : IAsyncDisposable
             else
                 ((IDisposable)owned).Dispose();
         }
+
+        foreach (var line in TakeDiskErrors()) OnNotice?.Invoke(line);
     }
 
     /// <summary>

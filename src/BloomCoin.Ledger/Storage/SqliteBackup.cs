@@ -37,7 +37,7 @@ public static class SqliteBackup
     public static (Stream Database, int Height) Copy(string directory, Action<string>? onDamage = null)
     {
         var (file, copy) = (Path.Combine(directory, ChainStorage.ChainFile), Path.Combine(directory, CopyFile));
-        File.Delete(copy);
+        Delete(copy);
         var mempool = Path.Combine(directory, ChainStorage.MempoolFile);
         var needed = new[] { file, mempool }.Sum(one => new FileInfo(DurableFile.FollowLinks(one)).Length) + Reserve;
         if (DiskSpace.ReadFree(directory) < needed)
@@ -55,7 +55,7 @@ public static class SqliteBackup
             using var query = new SqliteCommand("SELECT height FROM tip", target);
             var height = Convert.ToInt32(query.ExecuteScalar(), CultureInfo.InvariantCulture);
             if (SqliteDamage.Find(target, height) is { } damage) throw Damaged(damage);
-            target.Close();
+            SqliteDataSource.Complete(target);
             return (new FileStream(copy, FileMode.Open, FileAccess.Read, FileShare.Read | FileShare.Delete), height);
         }
         catch (SqliteException failure)
@@ -64,7 +64,7 @@ public static class SqliteBackup
         }
         finally
         {
-            File.Delete(copy);
+            Delete(copy);
         }
 
         IOException Damaged(string damage)
@@ -86,7 +86,7 @@ public static class SqliteBackup
         var (file, copy) = (Path.Combine(directory, ChainStorage.ChainFile), Path.Combine(directory, CopyFile));
         try
         {
-            File.Delete(copy);   // one that a crash has left would keep its mode
+            Delete(copy);   // one that a crash has left would keep its mode
             await using (var target = DurableFile.OpenLocked(copy, FileMode.CreateNew))
             {
                 await write(target);
@@ -103,7 +103,7 @@ public static class SqliteBackup
         }
         finally
         {
-            File.Delete(copy);
+            Delete(copy);
         }
     }
 
@@ -132,6 +132,7 @@ public static class SqliteBackup
             using var drop = new SqliteCommand("DROP TABLE IF EXISTS restored", database);
             drop.ExecuteNonQuery();
             MarkRestored(database);
+            SqliteDataSource.Complete(database);
         }
         catch (SqliteException failure)
         {
@@ -144,6 +145,12 @@ public static class SqliteBackup
     {
         using var mark = new SqliteCommand(ChainStore.MarkRestored, database);
         mark.ExecuteNonQuery();
+    }
+
+    /// <summary>Deletes a copy. A log or journal that stayed would be applied to the next copy.</summary>
+    private static void Delete(string copy)
+    {
+        foreach (var suffix in Suffixes.Append("-journal").Reverse()) File.Delete(copy + suffix);
     }
 
     /// <summary>Renames the files of a database, and returns its new path.</summary>

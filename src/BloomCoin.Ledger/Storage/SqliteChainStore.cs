@@ -370,8 +370,8 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
     }
 
     /// <summary>
-    /// Writes a number to the first page of the file, and reads it from the file that is at the path. On a full disk the write can still succeed, because the write-ahead
-    /// log reuses its old pages, so the free space is checked too.
+    /// Writes a number to the first page of the file, and reads it from the file that is at the path. The write reaches only the
+    /// write-ahead log, which reuses its old pages. So the free space and the checkpoints are checked too.
     /// </summary>
     private bool TouchFile()
     {
@@ -395,10 +395,14 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
 
         using (var again = source.OpenAgain()) source.RequireFile(isSame: Execute(again, "PRAGMA user_version") is long probe && probe == _probes);
 
-        var free = ReadFree();
-        return free >= RequiredSpace
-            ? true
-            : throw new ChainStoreException($"the disk of the data folder has {free >> 20} MiB left, and a block may need {RequiredSpace >> 20}", isTransient: false, null);
+        if (ReadFree() is < RequiredSpace and var free)
+        {
+            throw new ChainStoreException(
+                $"the disk of the data folder has {free >> 20} MiB left, and a block may need {RequiredSpace >> 20}", false, null);
+        }
+
+        foreach (var file in (SqliteDataSource?[])[source, MempoolFile, OrleansFile]) file?.CheckDisk();
+        return true;
     }
 
     /// <summary>Returns the free bytes of the fullest disk among those of the data folder and its databases.</summary>

@@ -44,7 +44,7 @@ internal sealed class SqliteCheckpoints(SqliteWriter writer, int longestLog)
         }
         catch (Exception exception) when (exception is ChainStoreException or ObjectDisposedException)
         {
-            // SQLite tries again when the log is full. The next write or probe reports a disk that fails.
+            // SQLite tries again when the log is full. DiskErrors has recorded an I/O error.
         }
     }
 }

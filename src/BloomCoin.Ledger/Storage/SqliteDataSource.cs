@@ -1,5 +1,6 @@
 using System.Data.Common;
 using System.Runtime.CompilerServices;
+using BloomCoin.Keys;
 using BloomCoin.Peering;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
@@ -25,6 +26,8 @@ public sealed class SqliteDataSource : DbDataSource
     /// <summary>Stays true until the process ends, because its connections keep the old file open.</summary>
     private volatile bool _isLost;
 
+    private long _watch;
+
     private SqliteDataSource(string file, string pragmas)
     {
         // On macOS, a plain fsync leaves the data in the drive's cache. Other systems ignore this pragma.
@@ -42,6 +45,11 @@ public sealed class SqliteDataSource : DbDataSource
     public override string ConnectionString { get; }
 
     public string Path { get; }
+
+    /// <summary>The I/O errors of the file since <see cref="Create"/>.</summary>
+    internal DiskErrors Errors => LazyInitializer.EnsureInitialized(ref field, () => new DiskErrors(Path, SyncsCommits));
+
+    private bool SyncsCommits { get; init; } = true;
 
     /// <summary>Whether triggers run. Only Orleans' file has some of its own; one in another file has come with a backup.</summary>
     private bool HasTriggers { get; init; }
@@ -62,7 +70,7 @@ public sealed class SqliteDataSource : DbDataSource
     /// fsync each.
     /// </summary>
     public static SqliteDataSource ForOrleans(string file) =>
-        new(file, "PRAGMA busy_timeout=5000; PRAGMA synchronous=NORMAL;") { HasTriggers = true };
+        new(file, "PRAGMA busy_timeout=5000; PRAGMA synchronous=NORMAL;") { HasTriggers = true, SyncsCommits = false };
 
     /// <summary>Creates a data source with other pragmas.</summary>
     internal static SqliteDataSource WithPragmas(string file, string pragmas) => new(file, pragmas);
@@ -76,18 +84,42 @@ public sealed class SqliteDataSource : DbDataSource
         return connection;
     }
 
+    /// <summary>Copies the log into the file, and closes the only connection. Closing alone would not report a failure.</summary>
+    internal static void Complete(SqliteConnection alone)
+    {
+        using (var checkpoint = new SqliteCommand("PRAGMA main.wal_checkpoint(TRUNCATE)", alone)) checkpoint.ExecuteNonQuery();
+        alone.Close();
+    }
+
     /// <summary>
     /// Creates the file if it does not exist, and switches it to a write-ahead log, so that readers and the writer do not block each other. The setting is stored in
     /// the file.
     /// </summary>
+    /// <remarks>
+    /// A log that the last process has left may end with a commit whose fsync failed, and which is only in the system's cache. SQLite would
+    /// append to it, and a power failure would then lose all later commits. So such a log is written again.
+    /// </remarks>
     public async Task Create(CancellationToken cancellation)
     {
+        if (_watch == 0) _watch = SqliteVfs.Watch(Path, Errors);
+        var hasLog = new FileInfo($"{DurableFile.FollowLinks(Path)}-wal") is { Exists: true, Length: > 0 };
         await using var connection = new SqliteConnection(new SqliteConnectionStringBuilder(ConnectionString) { Mode = SqliteOpenMode.ReadWriteCreate, Pooling = false }.ToString());
         await connection.OpenAsync(cancellation);
         await using var command = connection.CreateCommand();
         command.CommandText = "PRAGMA journal_mode=WAL";
         await command.ExecuteNonQueryAsync(cancellation);
+        if (!hasLog) return;
+        await using var exclusive = await connection.BeginTransactionAsync(cancellation);
+        SqliteVfs.RewriteLog(connection);
     }
+
+    /// <inheritdoc cref="DiskErrors.Check"/>
+    internal void CheckDisk() => Errors.Check(() =>
+    {
+        using var connection = OpenConnection();
+        using var checkpoint = new SqliteCommand("PRAGMA wal_checkpoint(PASSIVE)", connection);
+        checkpoint.ExecuteNonQuery();
+    });
 
     /// <summary>
     /// Must be called before a write. Open connections could still write to a file that was deleted or replaced, and their data would be lost at the end of the process.
@@ -129,6 +161,7 @@ public sealed class SqliteDataSource : DbDataSource
     protected override void Dispose(bool disposing)
     {
         if (disposing) CloseIdle();
+        if (disposing && _watch != 0) SqliteVfs.Forget(_watch);
         base.Dispose(disposing);
     }
 

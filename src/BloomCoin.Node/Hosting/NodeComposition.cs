@@ -100,6 +100,8 @@ internal sealed class NodeComposition(
             .AddCheck<SyncLag>("sync", tags: [NodeHealth.Transient]).AddCheck<LiveCheck>(LiveCheck.Name);
         services.AddSingleton(storage.State).AddSingleton(configuration.Bind<StorageOptions>(StorageOptions.Section))
             .AddHostedService<DatabaseWatch>();
+        if (storage.DataDirectory is not null)
+            services.AddHostedService(provider => ActivatorUtilities.CreateInstance<DiskErrorWatch>(provider, storage));
         if (restored is not null) services.AddSingleton(restored).AddHostedService<RestoreWatch>();
         if (_node.SlowAfterMs == 0) return;
         services.AddSingleton(new SlowLimits(TimeSpan.FromMilliseconds(_node.SlowAfterMs))).AddSingleton(storage.Commits)
