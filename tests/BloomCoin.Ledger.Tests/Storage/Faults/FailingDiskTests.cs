@@ -18,7 +18,7 @@ public sealed class FailingDiskTests : IAsyncLifetime
     {
         None,
 
-        /// <summary>A reader cuts a checkpoint short. The node is killed.</summary>
+        /// <summary>A reader cuts a checkpoint short. The node is killed, and the reader opens the files before it returns.</summary>
         Long,
 
         /// <summary>The same, but the node stops normally, and the reader's program keeps the files open until after the restart.</summary>
@@ -46,6 +46,11 @@ public sealed class FailingDiskTests : IAsyncLifetime
 
     [Theory, MemberData(nameof(Writes)), MemberData(nameof(Syncs)), Trait("Needs", "Time"), Trait("Part", "Shipping")]
     public Task Each_failed_call_is_reported_and_loses_nothing(DiskCall call, bool lasts, Reader reader) => Search(call, lasts, reader);
+
+    [Theory, InlineData(false, Reader.None), InlineData(false, Reader.Long), InlineData(true, Reader.Long)]
+    [Trait("Needs", "Time"), Trait("Part", "Shipping")]
+    public Task Each_failed_fsync_whose_pages_leave_the_cache_loses_nothing(bool lasts, Reader reader) =>
+        Search(DiskCall.Sync, lasts, reader, evicts: true);
 
     [Theory, InlineData("chain.db", false), InlineData("chain.db", true), InlineData("mempool.db", true), InlineData("orleans.db", false)]
     public async Task The_probe_fails_as_long_as_checkpoints_do(string database, bool isFull)
@@ -135,7 +140,7 @@ public sealed class FailingDiskTests : IAsyncLifetime
         }
     }
 
-    private async Task Search(DiskCall call, bool lasts, Reader reader)
+    private async Task Search(DiskCall call, bool lasts, Reader reader, bool evicts = false)
     {
         var (faults, files) = (new List<string>(), new SortedSet<string>(StringComparer.Ordinal));
         for (var after = 0; ; after++)
@@ -143,6 +148,7 @@ public sealed class FailingDiskTests : IAsyncLifetime
             using var scene = new Scene(_template);
             var failure = await Record.ExceptionAsync(async () =>
             {
+                scene.Disk.Evicts = evicts;
                 scene.Disk.Fail(call, after, lasts);
                 await scene.Play(reader);
                 scene.Disk.Mend();
@@ -205,16 +211,23 @@ public sealed class FailingDiskTests : IAsyncLifetime
             {
                 await Store(storage);
                 await Store(storage);
-                foreach (var reader in readers) await Run(reader, "BEGIN; SELECT count(*) FROM schema_version");
+                foreach (var reader in readers) await Try(() => Run(reader, "BEGIN; SELECT count(*) FROM schema_version"));
                 await Checkpoint();
                 foreach (var reader in readers) await Run(reader, "ROLLBACK");
                 await Checkpoint();
-                await Store(storage);
+                await Checkpoint();
+                await Store(storage);   // begins the log anew
             });
+            foreach (var reader in readers)
+            {
+                await reader.OpenAsync();
+                await Try(() => Run(reader, "SELECT count(*) FROM schema_version"));
+            }
+
             await RunNode(isKilled: true, readers, async storage =>
             {
-                await Store(storage);
                 if (kind == Reader.Staying) await Checkpoint();
+                await Store(storage);
             });
             readers.ForEach(reader => reader.Dispose());
         }

@@ -47,6 +47,9 @@ internal sealed unsafe partial class FaultyDisk : IDisposable
     /// <summary>The name of the file whose call has failed; null if the chosen call was not reached.</summary>
     public string? FailedFile { get; private set; }
 
+    /// <summary>Whether the pages of a failed fsync leave the cache at once, so that reads return what the disk has.</summary>
+    public bool Evicts { get; set; }
+
     /// <summary>Whether calls bypass the model and its fault.</summary>
     public bool IsBypassed { get; set; }
 
@@ -126,18 +129,29 @@ internal sealed unsafe partial class FaultyDisk : IDisposable
         using var locked = disk._lock.EnterScope();
         if (disk.IsBypassed) return raw.SQLITE_OK;
         var (result, (stored, dirty)) = (disk.ResultOf(DiskCall.Sync, name), disk.FileOf(name));
+        var bytes = stackalloc byte[PageBytes];
+        long length;
+        system->ReadLength(file, &length);
         if (result == raw.SQLITE_OK)
         {
-            long length;
-            var bytes = stackalloc byte[PageBytes];
             foreach (var page in dirty)
             {
                 system->Read(file, bytes, PageBytes, stored.Position = page * PageBytes);
                 stored.Write(new ReadOnlySpan<byte>(bytes, PageBytes));
             }
 
-            system->ReadLength(file, &length);
             stored.SetLength(length);
+        }
+        else if (disk.Evicts)
+        {
+            foreach (var page in dirty)
+            {
+                var content = new Span<byte>(bytes, (int)Math.Clamp(length - (page * PageBytes), 0, PageBytes));
+                content.Clear();
+                stored.Position = page * PageBytes;
+                stored.ReadAtLeast(content, content.Length, throwOnEndOfStream: false);
+                if (!content.IsEmpty) system->Write(file, bytes, content.Length, page * PageBytes);
+            }
         }
 
         dirty.Clear();
