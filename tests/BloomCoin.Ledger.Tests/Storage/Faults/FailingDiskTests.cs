@@ -9,8 +9,11 @@ namespace BloomCoin.Ledger.Tests.Storage.Faults;
 /// <summary>Lets each write and each fsync of SQLite's files fail in turn.</summary>
 public sealed class FailingDiskTests : IAsyncLifetime
 {
+    /// <summary>The blocks of the first append, which fill pages that no later append writes again.</summary>
+    private const int FirstAppend = 40;
+
     private static readonly string[] Databases = ["chain.db", "mempool.db", "orleans.db"];
-    private static readonly List<StoredBlock> Blocks = [.. TestChain.Reference.Take(8)];
+    private static readonly List<StoredBlock> Blocks = [.. TestChain.Reference.Take(FirstAppend + 8)];
 
     private readonly DirectoryInfo _template = StoreFolder.Create("bloom-disk-");
 
@@ -74,7 +77,7 @@ public sealed class FailingDiskTests : IAsyncLifetime
         scene.Disk.Mend();
         await storage.Chain.ProbeWrite();
         await scene.Store(storage);
-        Assert.Equal((2, 2), (scene.Height, scene.Payments.Count));
+        Assert.Equal((FirstAppend + 1, 2), (scene.Height, scene.Payments.Count));
     }
 
     [Theory, InlineData(DiskCall.Write), InlineData(DiskCall.Sync)]
@@ -89,7 +92,7 @@ public sealed class FailingDiskTests : IAsyncLifetime
         scene.Disk.Mend();
         await storage.Chain.ProbeWrite();
         await scene.Store(storage);
-        Assert.Equal((1, 1), (scene.Height, scene.Payments.Count));
+        Assert.Equal((FirstAppend, 1), (scene.Height, scene.Payments.Count));
     }
 
     [Theory, InlineData(false), InlineData(true), Trait("Needs", "Time")]
@@ -232,15 +235,16 @@ public sealed class FailingDiskTests : IAsyncLifetime
             readers.ForEach(reader => reader.Dispose());
         }
 
-        /// <summary>Stores a block, a payment, and a row in Orleans' file.</summary>
+        /// <summary>Stores blocks, a payment, and a row in Orleans' file.</summary>
         public async Task Store(ChainStorage storage)
         {
-            var bytes = BitConverter.GetBytes(++_attempts);
+            var bytes = Enumerable.Repeat((byte)++_attempts, _attempts == 1 ? 5000 : 100).ToArray();
             await Try(async () =>
             {
                 var tip = (await storage.Chain.ReadTip())!;
-                Assert.True(await storage.Chain.Append(tip, [Blocks[tip.Height + 1]]));
-                Height = tip.Height + 1;
+                var blocks = Blocks.GetRange(tip.Height + 1, tip.Height == 0 ? FirstAppend : 1);
+                Assert.True(await storage.Chain.Append(tip, blocks));
+                Height = blocks[^1].Height;
             });
             await Try(async () =>
             {
