@@ -23,7 +23,6 @@ public sealed class DiskErrorTests
             await node.Process.Line($"a write of {log} failed (Input/output error)");
             Assert.Equal(SiloEnd.ExitCode, await node.Process.Exit(StopDeadline.Limit + Eventually.Limit));
             Assert.Contains(node.Process.Errors, line => line.Contains($"a sync of {log} failed", StringComparison.Ordinal));
-            TestContext.Current.TestOutputHelper!.WriteLine(node.Process.Everything);
         }
 
         await using var again = await NodeProcess.Start(new NodeSettings(store));
