@@ -8,5 +8,5 @@ public static class UtcTime
     /// <param name="unix">Seconds since 1970, as in a block header.</param>
     public static string Format(uint unix) => Format(DateTimeOffset.FromUnixTimeSeconds(unix));
 
-    public static string Format(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+    public static string Format(DateTimeOffset time) => string.Create(CultureInfo.InvariantCulture, $"{time.UtcDateTime:s}Z");
 }

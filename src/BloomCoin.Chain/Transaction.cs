@@ -239,7 +239,14 @@ public readonly record struct OutPoint(Hash256 TxId, uint Index) : ITextValue<Ou
     }
 
     /// <summary>Returns txid:index.</summary>
-    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{TxId}:{Index}");
+    public override string ToString()
+    {
+        Span<byte> txid = stackalloc byte[Hash256.Length];
+        Span<char> digits = stackalloc char[2 * Hash256.Length];
+        TxId.CopyTo(txid);
+        Convert.TryToHexStringLower(txid, digits, out _);
+        return string.Concat(digits, ":", Index.ToString(CultureInfo.InvariantCulture));
+    }
 
     static string ITextValue<OutPoint>.Form => "an output, such as TXID:0";
 

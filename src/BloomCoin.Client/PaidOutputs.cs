@@ -9,7 +9,7 @@ public static class PaidOutputs
     /// <summary>The outputs to read of each transaction. A payment with a reference and change has at most six.</summary>
     private const int FirstStep = 8;
 
-    /// <summary>Those to read first. Most payments have fewer, and a missing output costs nearly as much as one that exists.</summary>
+    /// <summary>Those to read first. Most payments have fewer.</summary>
     private const int Usual = 4;
 
     /// <summary>The number of outputs to read in one call.</summary>
@@ -50,9 +50,13 @@ public static class PaidOutputs
         async Task<Hash256[]> ReadStep(IReadOnlyList<Hash256> some, int start, int count)
         {
             var before = found.Count;
-            foreach (var part in some.SelectMany(txid => Enumerable.Range(start, count).Select(i => new OutPoint(txid, (uint)i)))
-                .Chunk(Page))
-                found.AddRange(await node.Ledger.FindOutputs(part, cancellation));
+            foreach (var part in some.Chunk(Page / count))
+            {
+                var asked = new OutPoint[part.Length * count];
+                for (var i = 0; i < asked.Length; i++) asked[i] = new OutPoint(part[i / count], (uint)(start + (i % count)));
+                found.AddRange(await node.Ledger.FindOutputs(asked, cancellation));
+            }
+
             var full = found.Skip(before).Where(one => one.Output.Index == start + count - 1).Select(one => one.Output.TxId).ToHashSet();
             return [.. some.Where(full.Contains)];
         }

@@ -1,3 +1,4 @@
+using BloomCoin.Abstractions;
 using BloomCoin.Api;
 using BloomCoin.Chain;
 using BloomCoin.Client.Facts;
@@ -35,8 +36,9 @@ internal static class SpentOutputs
     public static async Task<ResolvedTransaction[]> Resolve(
         IBloomClient node, IReadOnlyList<Transaction> transactions, CancellationToken cancellation)
     {
-        var known = await Read(node, transactions, cancellation);
-        return [.. transactions.Select(one => new ResolvedTransaction(one, one.CreatesCoins ? [] : [.. SpentBy(one, known)]))];
+        OutPoint[] inputs = [.. transactions.Where(one => !one.CreatesCoins).SelectMany(one => one.Inputs, (_, input) => input.Spends)];
+        var (spent, next) = (await Read(node, inputs, cancellation), 0);
+        return [.. transactions.Select(one => new ResolvedTransaction(one, one.CreatesCoins ? [] : spent[next..(next += one.Inputs.Count)]))];
     }
 
     /// <summary>Returns those of the transactions that are in a block of the best chain. Each has an output 0.</summary>
@@ -68,37 +70,37 @@ internal static class SpentOutputs
         return found;
     }
 
-    private static IEnumerable<TransactionOutput?> SpentBy(Transaction transaction, Dictionary<OutPoint, TransactionOutput> known) =>
-        transaction.Inputs.Select(input => known.TryGetValue(input.Spends, out var output) ? output : (TransactionOutput?)null);
-
-    /// <summary>Reads the spent outputs from the chain, and then from the pending transactions.</summary>
-    private static async Task<Dictionary<OutPoint, TransactionOutput>> Read(
-        IBloomClient node, IEnumerable<Transaction> transactions, CancellationToken cancellation)
+    /// <summary>Returns the spent outputs in the order of all inputs. Reads the chain, and then the pending transactions.</summary>
+    private static async Task<TransactionOutput?[]> Read(IBloomClient node, OutPoint[] inputs, CancellationToken cancellation)
     {
-        var wanted = transactions.Where(one => !one.CreatesCoins).SelectMany(one => one.Inputs).Select(input => input.Spends).ToHashSet();
-        var known = new Dictionary<OutPoint, TransactionOutput>(wanted.Count);
+        var spent = new TransactionOutput?[inputs.Length];
         await ReadChain();
-        var parents = wanted.Except(known.Keys).Select(output => output.TxId).Distinct().ToArray();
-        foreach (var some in parents.Chunk(MaxOutputs / 10))
+        var missing = ListMissing().ToLookup(input => inputs[input].TxId);
+        foreach (var some in missing.Select(parent => parent.Key).Chunk(MaxOutputs / 10))
         {
             foreach (var parent in await node.Mempool.ReadTransactions(some, cancellation))
             {
-                foreach (var (index, output) in parent.Outputs.Index())
-                {
-                    if (new OutPoint(parent.Id, (uint)index) is var place && wanted.Contains(place)) known[place] = output;
-                }
+                foreach (var input in missing[parent.Id].Where(input => inputs[input].Index < parent.Outputs.Count))
+                    spent[input] = parent.Outputs[(int)inputs[input].Index];
             }
         }
 
         await ReadChain();   // for parents that have entered a block meanwhile
-        return known;
+        return spent;
+
+        int[] ListMissing() => [.. Enumerable.Range(0, inputs.Length).Where(input => spent[input] is null)];
 
         async Task ReadChain()
         {
-            foreach (var part in wanted.Except(known.Keys).ToArray().Chunk(MaxOutputs))
+            foreach (var part in ListMissing().Chunk(MaxOutputs))
             {
-                foreach (var found in await node.Ledger.FindOutputs(part, cancellation))
-                    known[found.Output] = new(found.Amount, found.Address);
+                var found = new Dictionary<OutPoint, KnownOutput>(part.Length);
+                foreach (var output in await node.Ledger.FindOutputs(Array.ConvertAll(part, input => inputs[input]), cancellation))
+                    found[output.Output] = output;
+                foreach (var input in part)
+                {
+                    if (found.TryGetValue(inputs[input], out var output)) spent[input] = new(output.Amount, output.Address);
+                }
             }
         }
     }

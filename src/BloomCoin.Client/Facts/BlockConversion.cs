@@ -216,7 +216,7 @@ public static class TransactionConversion
                 return new(transaction.Id.ToString(), transaction.Bytes.Length, transaction.IsCoinbase, [], Convert(transaction.Outputs, payers: []), transaction.LockTime);
 
             var inputs = new InputFacts[transaction.Inputs.Count];
-            var payers = new HashSet<Hash256>();
+            var (payers, known) = (new Hash256[inputs.Length], 0);
             UInt128 paid = 0;
             var isComplete = spent is not null;
             for (var i = 0; i < inputs.Length; i++)
@@ -225,24 +225,36 @@ public static class TransactionConversion
                 inputs[i] = new(transaction.Inputs[i].Spends.ToString(), output?.Amount, output?.Address.ToString());
                 isComplete &= output is not null;
                 if (output is null) continue;
-                payers.Add(output.Value.Address);
+                payers[known++] = output.Value.Address;
                 paid += output.Value.Amount;
             }
 
+            Array.Sort(payers, 0, known);
+            var outputs = Convert(transaction.Outputs, payers.AsSpan(0, known));
             UInt128 received = 0;
-            foreach (var output in transaction.Outputs) received += output.Amount;
+            foreach (var output in outputs) received += output.Amount;
             return new(
                 transaction.Id.ToString(),
                 transaction.Bytes.Length,
                 false,
                 inputs,
-                Convert(transaction.Outputs, payers),
+                outputs,
                 transaction.LockTime,
                 isComplete && paid >= received ? (ulong)(paid - received) : null);
         }
     }
 
-    private static OutputFacts[] Convert(IReadOnlyList<TransactionOutput> outputs, HashSet<Hash256> payers) => [.. outputs.Zip(
-        PaymentReference.ReadAll(outputs),
-        (output, reference) => new OutputFacts(output.Amount, output.Address.ToString(), output.Amount > 0 && payers.Contains(output.Address)) { Reference = reference })];
+    /// <param name="outputs">The outputs.</param>
+    /// <param name="payers">The addresses whose outputs are change, in ascending order.</param>
+    internal static OutputFacts[] Convert(IReadOnlyList<TransactionOutput> outputs, ReadOnlySpan<Hash256> payers)
+    {
+        var (facts, references) = (new OutputFacts[outputs.Count], PaymentReference.ReadAll(outputs));
+        for (var i = 0; i < facts.Length; i++)
+        {
+            var (amount, address) = outputs[i];
+            facts[i] = new(amount, address.ToString(), amount > 0 && payers.BinarySearch(address) >= 0) { Reference = references[i] };
+        }
+
+        return facts;
+    }
 }

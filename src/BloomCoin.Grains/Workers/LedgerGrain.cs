@@ -47,7 +47,13 @@ internal sealed class LedgerGrain(
     {
         if (outputs.Length > MaxPage) throw new ArgumentException($"{outputs.Length} outputs were requested; the maximum is {MaxPage}", nameof(outputs));
         var found = await Ask(QueryTimeout, end => coins.ReadCoins(outputs, end));
-        return [.. outputs.Zip(found).Where(one => one.Second is not null).Select(one => new KnownOutput(one.First, one.Second!.Value.Coin.Amount, one.Second.Value.Coin.Address))];
+        var known = new List<KnownOutput>(outputs.Length);
+        for (var i = 0; i < outputs.Length; i++)
+        {
+            if (found[i] is { Coin: var coin }) known.Add(new KnownOutput(outputs[i], coin.Amount, coin.Address));
+        }
+
+        return [.. known];
     }
 
     public Task<AddressPayments> GetHistory(Hash256 address, TransactionPlace? before, int count) =>

@@ -261,19 +261,16 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore, IDatabaseS
             return (await db.First(SumSupply, row => SupplyOf(row, tip)))!;
         }, cancellation);
 
-    public Task<IReadOnlyList<Unspent>> ReadUnspent(Hash256 address, OutPoint? after, int count, CancellationToken cancellation = default) =>
-        Read(db => db.All(Ledger.SelectUnspent, UnspentOf,
-            ("@address", address.ToArray()), ("@txid", after?.TxId.ToArray() ?? []), ("@position", after?.Index ?? -1L), ("@count", count)), cancellation);
+    public abstract Task<IReadOnlyList<Unspent>> ReadUnspent(
+        Hash256 address, OutPoint? after, int count, CancellationToken cancellation = default);
 
-    public Task<IReadOnlyList<Unspent>> ReadLargest(Hash256 address, Unspent? after, int count, CancellationToken cancellation = default) =>
-        ReadRows(new(Ledger.SelectLargest,
-            ("@address", address.ToArray()), ("@amount", (long?)after?.Amount ?? long.MaxValue),
-            ("@txid", after?.Output.TxId.ToArray() ?? []), ("@position", after?.Output.Index ?? 0L), ("@count", count)),
-            (_, row) => UnspentOf(row), cancellation);
+    public abstract Task<IReadOnlyList<Unspent>> ReadLargest(
+        Hash256 address, Unspent? after, int count, CancellationToken cancellation = default);
 
-    public Task<AddressPayments> ReadHistory(Hash256 address, TransactionPlace? before, int count, CancellationToken cancellation = default) =>
-        ReadSnapshot(async db => new AddressPayments((await ReachOf(db)).Height, [.. await db.All(Ledger.SelectHistory, HistoryOf,
-            ("@address", address.ToArray()), ("@height", before?.Height ?? int.MaxValue), ("@position", before?.Position ?? 0), ("@count", count))]), cancellation);
+    public Task<AddressPayments> ReadHistory(
+        Hash256 address, TransactionPlace? before, int count, CancellationToken cancellation = default) => ReadSnapshot(
+        async db => new AddressPayments((await ReachOf(db)).Height, await ReadHistory(db, address, before ?? new(int.MaxValue, 0), count)),
+        cancellation);
 
     public abstract Task<IReadOnlyList<BlockPayment>> ReadPayments(int start, int count, int perBlock, CancellationToken cancellation = default);
 
@@ -294,6 +291,8 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore, IDatabaseS
     /// Returns null if the history does not reach the tip, or if that row still lacks the balance.
     /// </summary>
     protected abstract Task<AddressBalance?> FindBalance(Hash256 address, CancellationToken cancellation);
+
+    protected abstract Task<AddressPayment[]> ReadHistory(StoreSession db, Hash256 address, TransactionPlace before, int count);
 
     /// <summary>Runs a query that needs no transaction, because it has only one statement.</summary>
     protected abstract Task<T> Read<T>(Func<StoreSession, Task<T>> query, CancellationToken cancellation);

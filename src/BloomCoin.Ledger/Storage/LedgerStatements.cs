@@ -21,7 +21,7 @@ internal class LedgerStatements(string isOwned = "address = @address", string pr
         FROM coin WHERE {isOwned} AND spent_height IS NULL
         """;
 
-    /// <summary>One page of the transactions of an address.</summary>
+    /// <summary>One page of the transactions of an address, on PostgreSQL.</summary>
     public string SelectHistory { get; } = preface + $"""
         SELECT y.height, y.position, y.txid, y.received, y.sent, h.bytes, y.balance,
             ({OtherSide} ORDER BY o.address LIMIT 1), ({OtherSide} LIMIT 1 OFFSET 1) IS NOT NULL

@@ -35,10 +35,12 @@ internal sealed class PackedBodies(StoreSession db) : IDisposable
     private const string SelectOutputsFrom =
         "SELECT c.amount, w.address FROM output c CROSS JOIN owner w ON w.id = c.owner_id WHERE c.id >= @first ORDER BY c.id";
 
-    private const string SelectOutPoint =
-        "SELECT f.txid, c.position FROM output c CROSS JOIN output f ON f.id = c.id - c.position WHERE c.id = @id";
+    private const string SelectOutPoints = """
+        SELECT f.txid, c.position FROM json_each(CAST(@ids AS text)) i
+        CROSS JOIN output c ON c.id = i.value CROSS JOIN output f ON f.id = c.id - c.position
+        """;
 
-    private readonly SqliteStatement _outputs = new(db, SelectOutputsFrom), _spent = new(db, SelectOutPoint);
+    private readonly SqliteStatement _outputs = new(db, SelectOutputsFrom), _spent = new(db, SelectOutPoints);
 
     public static bool IsPacked(ReadOnlySpan<byte> body) => ReadUInt32LittleEndian(body) == Marker;
 
@@ -92,6 +94,9 @@ internal sealed class PackedBodies(StoreSession db) : IDisposable
             start.CopyTo(block.AsSpan(header.Length));
             var rest = block.AsSpan(header.Length + start.Length);
             _outputs.With(ReadNumber(ref packed));
+            var spent = new List<long>();
+            for (var ahead = packed; !ahead.IsEmpty;) ReadInputs(ref ahead, Outline.Read(ref ahead), spent);
+            _spent.WithJson(spent);
             while (!packed.IsEmpty)
             {
                 var outline = Outline.Read(ref packed);
@@ -118,12 +123,16 @@ internal sealed class PackedBodies(StoreSession db) : IDisposable
         var (first, outline) = (ReadNumber(ref packed), Outline.Read(ref packed));
         for (var skipped = 1; skipped < position; skipped++)
         {
-            for (var i = 0; i < outline.Inputs; i++) ReadInput(ref packed, out _);
+            ReadInputs(ref packed, outline, spent: null);
             (first, outline) = (first + outline.Outputs, Outline.Read(ref packed));
         }
 
         var transaction = new byte[outline.Length];
+        var ahead = packed;
+        var spent = new List<long>();
+        ReadInputs(ref ahead, outline, spent);
         _outputs.With(first);
+        _spent.WithJson(spent);
         Restore(outline, ref packed, transaction);
         return transaction;
     }
@@ -134,15 +143,15 @@ internal sealed class PackedBodies(StoreSession db) : IDisposable
         _spent.Dispose();
     }
 
-    /// <summary>Writes a transaction (spec/chain 4.1) from its packed inputs and the next rows of <see cref="_outputs"/>.</summary>
+    /// <summary>Writes a transaction (spec/chain 4.1) from its packed inputs and the next rows of both statements.</summary>
     private void Restore(Outline outline, ref ReadOnlySpan<byte> packed, Span<byte> rest)
     {
         WriteUInt32LittleEndian(Cut(ref rest, sizeof(uint)), outline.Version);
         WriteInt32LittleEndian(Cut(ref rest, sizeof(uint)), outline.Inputs);
         for (var i = 0; i < outline.Inputs; i++)
         {
-            var signature = ReadInput(ref packed, out var id);
-            if (!_spent.With(id).Run()) throw Damaged(null);
+            var signature = ReadInput(ref packed, out _);
+            if (!_spent.Run()) throw Damaged(null);
             _spent.Bytes(0).CopyTo(Cut(ref rest, Hash256.Length));
             WriteUInt32LittleEndian(Cut(ref rest, sizeof(uint)), (uint)_spent.Number(1));
             signature.CopyTo(Cut(ref rest, TransactionInput.SignatureLength));
@@ -157,6 +166,16 @@ internal sealed class PackedBodies(StoreSession db) : IDisposable
         }
 
         WriteUInt32LittleEndian(rest, outline.LockTime);
+    }
+
+    /// <summary>Reads the packed inputs of a transaction, and adds the ids of the outputs that they spend to a list.</summary>
+    private static void ReadInputs(scoped ref ReadOnlySpan<byte> packed, Outline outline, List<long>? spent)
+    {
+        for (var i = 0; i < outline.Inputs; i++)
+        {
+            ReadInput(ref packed, out var id);
+            spent?.Add(id);
+        }
     }
 
     /// <summary>Reads a packed input, and returns its signature.</summary>

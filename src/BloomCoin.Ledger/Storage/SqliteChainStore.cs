@@ -54,23 +54,6 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
     private const string SelectBestAbove = "SELECT header_id FROM best_chain WHERE height > @height";
     private const string InsertBest = "INSERT INTO best_chain (height, header_id) VALUES (@height, @id)";
 
-    /// <summary>The id of the last output of the previous page. It has none if its block was undone since.</summary>
-    private const string After = $"({SqliteLedger.SelectFirst}) + @position";
-
-    private const string Owned = "SELECT txid, position, amount, height, is_coinbase, prefix, id FROM coin WHERE address = @address AND spent_height IS NULL";
-
-    /// <summary>Transactions whose txids begin with the same 6 bytes are in the order in which they were stored.</summary>
-    /// <remarks>SQLite does not search an index for a pair of values that ends in the id, so the rest of the previous page's group is a query of its own.</remarks>
-    private const string SelectUnspent = $"""
-        {Owned} AND prefix = substr(@txid, 1, 6) AND id > coalesce({After}, 0) UNION ALL
-        {Owned} AND prefix > coalesce(substr(@txid, 1, 6), x'') ORDER BY prefix, id LIMIT @count
-        """;
-
-    private const string SelectLargest = $"""
-        {Owned} AND amount = @amount AND id < coalesce({After}, 1 << 62) UNION ALL
-        {Owned} AND amount < @amount ORDER BY amount DESC, id DESC LIMIT @count
-        """;
-
     private const string SelectHolder = $"""
         SELECT h.bytes, b.bytes, c.height, (
             SELECT position FROM entry y WHERE y.owner_id = c.owner_id AND y.height = c.height AND y.output_id = c.id)
@@ -92,8 +75,13 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
 
     private const int Busy = 5, Locked = 6, Corrupt = 11, NoDatabase = 26;   // https://www.sqlite.org/rescode.html
 
-    internal static readonly LedgerStatements Statements =
-        new() { SelectUnspent = SelectUnspent, SelectLargest = SelectLargest, SelectHolder = SelectHolder, CutHistory = CutHistory };
+    internal static readonly LedgerStatements Statements = new()
+    {
+        SelectUnspent = SqliteQueries.SelectUnspent,
+        SelectLargest = SqliteQueries.SelectLargest,
+        SelectHolder = SelectHolder,
+        CutHistory = CutHistory,
+    };
 
     /// <summary>How long a probe waits for another write.</summary>
     private static readonly TimeSpan UsualWrite = TimeSpan.FromSeconds(1);
@@ -161,11 +149,16 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
     public override Task<IReadOnlyList<BlockOutline>> ReadOutlines(Hash256 hash, int count, CancellationToken cancellation = default) =>
         Read(db => Task.FromResult(SqliteOutlines.Read(db, SelectAncestors, query => query.With(hash).With(count))), cancellation);
 
-    public override Task<IReadOnlyList<StoredCoin?>> ReadCoins(IReadOnlyList<OutPoint> outputs, CancellationToken cancellation = default) => Read(db =>
-    {
-        using var ledger = new SqliteLedger(db);
-        return Task.FromResult<IReadOnlyList<StoredCoin?>>([.. outputs.Select(ledger.Find)]);
-    }, cancellation);
+    public override Task<IReadOnlyList<StoredCoin?>> ReadCoins(IReadOnlyList<OutPoint> outputs, CancellationToken cancellation = default) =>
+        Read(db => Task.FromResult(SqliteQueries.ReadCoins(db, outputs)), cancellation);
+
+    public override Task<IReadOnlyList<Unspent>> ReadUnspent(
+        Hash256 address, OutPoint? after, int count, CancellationToken cancellation = default) =>
+        Read(db => Task.FromResult(SqliteQueries.ReadUnspent(db, address, after, count)), cancellation);
+
+    public override Task<IReadOnlyList<Unspent>> ReadLargest(
+        Hash256 address, Unspent? after, int count, CancellationToken cancellation = default) =>
+        Read(db => Task.FromResult(SqliteQueries.ReadLargest(db, address, after, count)), cancellation);
 
     public override Task<IReadOnlyList<BlockPayment>> ReadPayments(int start, int count, int perBlock, CancellationToken cancellation = default) => Read(db =>
     {
@@ -241,6 +234,9 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
 
     protected override Task<AddressBalance?> FindBalance(Hash256 address, CancellationToken cancellation) => Read(
         db => db.First(SelectBalance, BalanceOf, ("@address", address.ToArray()), ("@maturity", Constants.CoinbaseMaturity)), cancellation);
+
+    protected override Task<AddressPayment[]> ReadHistory(StoreSession db, Hash256 address, TransactionPlace before, int count) =>
+        Task.FromResult(SqliteQueries.ReadHistory(db, address, before, count));
 
     protected override Task<string?> ReadPlace(StoreSession db) => Task.FromResult<string?>(SqlitePlace.Of(source.Path));
 

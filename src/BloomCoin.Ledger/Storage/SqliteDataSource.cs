@@ -16,6 +16,8 @@ public sealed class SqliteDataSource : DbDataSource
     /// <summary>Seconds that a command waits for a lock before it fails with SQLITE_BUSY.</summary>
     private const int LockTimeout = 5;
 
+    private const int MemoryStatistics = 9;   // SQLITE_CONFIG_MEMSTATUS
+
     private const int EnableTriggers = 1003;   // SQLITE_DBCONFIG_ENABLE_TRIGGER
 
     /// <summary>Makes plans independent of bound values. Otherwise SQLite parses a statement again when some values change.</summary>
@@ -27,6 +29,14 @@ public sealed class SqliteDataSource : DbDataSource
     private volatile bool _isLost;
 
     private long _watch;
+
+    /// <summary>SQLite's statistics of memory take one lock for all connections, so each reader's allocation would delay the writer.</summary>
+    /// <remarks>The call has no effect in a process that has already used SQLite.</remarks>
+    static SqliteDataSource()
+    {
+        Batteries_V2.Init();
+        _ = raw.sqlite3_config(MemoryStatistics, 0);
+    }
 
     private SqliteDataSource(string file, string pragmas)
     {
@@ -59,7 +69,7 @@ public sealed class SqliteDataSource : DbDataSource
     public static SqliteDataSource ForChain(string file) => new(
         file,
         $"PRAGMA busy_timeout=5000; PRAGMA synchronous=FULL; PRAGMA wal_autocheckpoint={LongestLog}; PRAGMA journal_size_limit=268435456; "
-            + "PRAGMA cache_size=-512;");   // for readers, of which there are many, and whose caches each commit empties
+            + "PRAGMA cache_size=-4000;");   // for readers, whose caches each commit empties
 
     /// <summary>Creates the data source of the waiting transactions. A commit is on the disk when it returns.</summary>
     public static SqliteDataSource ForMempool(string file) => new(file, "PRAGMA busy_timeout=5000; PRAGMA synchronous=FULL;");

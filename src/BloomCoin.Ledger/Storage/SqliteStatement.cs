@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+using System.Text.Json;
 using BloomCoin.Chain;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
@@ -5,12 +7,19 @@ using SQLitePCL;
 namespace BloomCoin.Ledger.Storage;
 
 /// <summary>A statement that runs once for each of many rows. Each run binds all its parameters, in their order.</summary>
-/// <remarks><see cref="SqliteCommand"/> would box each value and search for its parameter by name, and take as long as SQLite.</remarks>
-internal sealed class SqliteStatement(StoreSession db, string sql) : IDisposable
+/// <remarks>
+/// <see cref="SqliteCommand"/> would box each value and search for its parameter by name, and take as long as SQLite. Columns are read
+/// without the safe handle, whose counting takes longer than the read. The statement is this object's alone until it is disposed.
+/// </remarks>
+internal sealed partial class SqliteStatement(StoreSession db, string sql) : IDisposable
 {
+    private const string Library = "e_sqlite3";
+
     private readonly sqlite3 _connection = ((SqliteConnection)db.Connection).Handle!;
     private sqlite3_stmt? _prepared;
     private int _bound;
+
+    private nint Handle => _prepared!.DangerousGetHandle();
 
     public SqliteStatement With(long? number) => Check(number is { } value ? raw.sqlite3_bind_int64(Next(), _bound, value) : raw.sqlite3_bind_null(Next(), _bound));
 
@@ -24,6 +33,9 @@ internal sealed class SqliteStatement(StoreSession db, string sql) : IDisposable
         hash.CopyTo(bytes);
         return With(bytes);
     }
+
+    /// <summary>Binds a list for <c>json_each(CAST(... AS text))</c>. One run for all is twice as fast as a run for each.</summary>
+    public SqliteStatement WithJson(List<long> numbers) => With(JsonSerializer.SerializeToUtf8Bytes(numbers));
 
     /// <summary>Binds two parameters: the amount and the number of outputs.</summary>
     public SqliteStatement With(UnspentSum? sum) => (sum is { } known ? With(known.ToBytes()) : With(number: null)).With(sum?.Outputs);
@@ -44,12 +56,12 @@ internal sealed class SqliteStatement(StoreSession db, string sql) : IDisposable
         return raw.sqlite3_last_insert_rowid(_connection);
     }
 
-    public bool IsNull(int column) => raw.sqlite3_column_type(_prepared, column) == raw.SQLITE_NULL;
+    public bool IsNull(int column) => ReadType(Handle, column) == raw.SQLITE_NULL;
 
-    public long Number(int column) => raw.sqlite3_column_int64(_prepared, column);
+    public long Number(int column) => ReadNumber(Handle, column);
 
     /// <summary>Returns a view that is valid until the next parameter is bound.</summary>
-    public ReadOnlySpan<byte> Bytes(int column) => raw.sqlite3_column_blob(_prepared, column);
+    public unsafe ReadOnlySpan<byte> Bytes(int column) => new((void*)ReadBytes(Handle, column), ReadLength(Handle, column));
 
     public void Dispose()
     {
@@ -60,6 +72,18 @@ internal sealed class SqliteStatement(StoreSession db, string sql) : IDisposable
         else _prepared.Dispose();
         _prepared = null;
     }
+
+    [LibraryImport(Library, EntryPoint = "sqlite3_column_type")]
+    private static partial int ReadType(nint statement, int column);
+
+    [LibraryImport(Library, EntryPoint = "sqlite3_column_int64")]
+    private static partial long ReadNumber(nint statement, int column);
+
+    [LibraryImport(Library, EntryPoint = "sqlite3_column_blob")]
+    private static partial nint ReadBytes(nint statement, int column);
+
+    [LibraryImport(Library, EntryPoint = "sqlite3_column_bytes")]
+    private static partial int ReadLength(nint statement, int column);
 
     /// <summary>Moves to the next parameter. The first one ends the previous run.</summary>
     private sqlite3_stmt Next()

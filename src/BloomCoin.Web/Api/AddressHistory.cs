@@ -1,6 +1,8 @@
+using System.Globalization;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Client;
+using BloomCoin.Client.Facts;
 
 namespace BloomCoin.Web.Api;
 
@@ -48,6 +50,7 @@ internal static class AddressHistory
     public static async Task<IReadOnlyList<HistoryFacts>> Describe(
         IBloomClient node, Hash256 owner, AddressPayment[] rows, int final, CancellationToken cancellation)
     {
+        var address = owner.ToString();
         Hash256[] txids = [.. rows.Where(row => row.Place.Position > 0).Select(row => row.Txid)];
         var outputs = await PaidOutputs.Read(node, txids, SpentOutputs.MaxInAll, cancellation);
         return [.. rows.TakeWhile((row, index) => index == 0 || row.Place.Position == 0 || outputs.Contains(row.Txid)).Select(Convert)];
@@ -62,29 +65,26 @@ internal static class AddressHistory
                     AndOthers = row.HasOthers ? true : null,
                     Final = row.Place.Height <= final,
                 };
-            var own = outputs[row.Txid].ToList();
-            var described = own.Zip(PaymentReference.ReadAll(own), (output, text) =>
-                new OutputFacts(output.Amount, output.Address.ToString()) { Reference = text });
-            return own.Count == 0 ? facts : facts.WithPayments(owner.ToString(), [.. described]);
+            TransactionOutput[] own = [.. outputs[row.Txid]];
+            return own.Length == 0 ? facts : facts.WithPayments(address, TransactionConversion.Convert(own, payers: []));
         }
     }
 
     /// <summary>Adds what the outputs of a transaction say: the payments of the address, their references, and its fee.</summary>
     public static HistoryFacts WithPayments(this HistoryFacts row, string address, IReadOnlyList<OutputFacts> outputs)
     {
-        var isPayer = row.Sent > 0;
-        var references = outputs.Where(output => isPayer || output.Address == address)
-            .Select(output => output.Reference).OfType<string>().ToArray();
-        var total = outputs.Aggregate(0ul, (sum, output) => sum + output.Amount);
-        return row with
+        var (isPayer, total, payments) = (row.Sent > 0, 0ul, new List<HistoryPaymentFacts>(1));
+        List<string>? references = null;
+        for (var i = 0; i < outputs.Count; i++)
         {
-            References = references is [] ? null : references,
-            Payments = [.. outputs.Index().Where(one => one.Item.Amount > 0 && (one.Item.Address == address) != isPayer).Select(Convert)],
-            Fee = isPayer && row.Sent >= total ? row.Sent - total : null,
-        };
+            var (output, isOwn) = (outputs[i], outputs[i].Address == address);
+            total += output.Amount;
+            if (output.Reference is { } text && (isPayer || isOwn)) (references ??= []).Add(text);
+            if (output.Amount > 0 && isOwn != isPayer)
+                payments.Add(new($"{row.Txid}:{i.ToString(CultureInfo.InvariantCulture)}", output.Address, output.Amount, output.Reference));
+        }
 
-        HistoryPaymentFacts Convert((int Index, OutputFacts Item) output) =>
-            new(FormattableString.Invariant($"{row.Txid}:{output.Index}"), output.Item.Address, output.Item.Amount, output.Item.Reference);
+        return row with { References = references, Payments = payments, Fee = isPayer && row.Sent >= total ? row.Sent - total : null };
     }
 
     /// <summary>Returns the transactions of an address in the blocks above a height; in all blocks without one.</summary>

@@ -12,10 +12,10 @@ public sealed partial class QueryPlanTests : IAsyncLifetime
 {
     /// <summary>Exceptions: a query for operators, fragments of other statements, and those for the table of a restore.</summary>
     private static readonly string[] Excused =
-        ["SumSupply", "Branch", "Ancestors", "IsOutput", "After", "CreateAudit", "InsertAudit", "UpdateAudit"];
+        ["SumSupply", "Branch", "Ancestors", "IsOutput", "IsOtherSide", "After", "CreateAudit", "InsertAudit", "UpdateAudit"];
 
     private static readonly Dictionary<string, string> Statements =
-        new[] { typeof(ChainStore), typeof(SqliteChainStore), typeof(SqliteLedger), typeof(PackedBodies) }
+        new[] { typeof(ChainStore), typeof(SqliteChainStore), typeof(SqliteLedger), typeof(SqliteQueries), typeof(PackedBodies) }
         .SelectMany(type => type.GetFields(BindingFlags.Static | BindingFlags.NonPublic))
         .Where(field => field.IsLiteral && field.FieldType == typeof(string))
         .Select(field => (field.Name, field.GetRawConstantValue()))
@@ -52,11 +52,10 @@ public sealed partial class QueryPlanTests : IAsyncLifetime
         Assert.NotEmpty(ReadWhole(Statements["SumSupply"]));
     }
 
-    [Theory, InlineData("SelectLargest"), InlineData("SelectUnspent"), InlineData("SelectHistory"), InlineData("SelectBalance")]
+    [Theory, InlineData("SelectLargest"), InlineData("SelectUnspent"), InlineData("SelectEntries"), InlineData("SelectBalance")]
     [InlineData("SelectOutputsFrom")]
     public void No_question_sorts_all_rows_of_an_address(string statement) =>
-        Assert.DoesNotContain(Explain(Statements[statement].Replace("ORDER BY o.address", "", StringComparison.Ordinal)),   // the rows of one transaction
-            step => step.Contains("TEMP B-TREE", StringComparison.Ordinal));
+        Assert.DoesNotContain(Explain(Statements[statement]), step => step.Contains("TEMP B-TREE", StringComparison.Ordinal));
 
     private IEnumerable<string> ReadWhole(string sql) => Explain(sql)
         .Where(step => Whole().IsMatch(step))

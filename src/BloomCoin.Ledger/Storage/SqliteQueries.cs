@@ -1,0 +1,142 @@
+using BloomCoin.Abstractions;
+using BloomCoin.Chain;
+
+namespace BloomCoin.Ledger.Storage;
+
+/// <summary>The queries of many rows on SQLite. They read columns directly, because ADO.NET's reader takes as long as the query.</summary>
+internal static class SqliteQueries
+{
+    /// <summary>The most outputs of one statement, and so of one range.</summary>
+    private const int Batch = 1024;
+
+    /// <summary>
+    /// Finds ranges of outputs. Each number of @ranges is the first position times 1024, plus the count of further outputs. If a
+    /// transaction has fewer outputs, the ids are those of another one's outputs, at lower positions.
+    /// </summary>
+    private const string SelectRanges = """
+        SELECT r.key, c.position, c.amount, w.address, c.height, c.is_coinbase, c.spent_height
+        FROM json_each(CAST(@ranges AS text)) r
+        CROSS JOIN output f ON f.txid IS NOT NULL AND substr(f.txid, 1, 6) = substr(@txids, r.key * 32 + 1, 6)
+            AND +f.txid = substr(@txids, r.key * 32 + 1, 32)
+        CROSS JOIN output c ON c.id BETWEEN f.id + r.value / 1024 AND f.id + r.value / 1024 + r.value % 1024 AND c.position = c.id - f.id
+        CROSS JOIN owner w ON w.id = c.owner_id
+        """;
+
+    /// <summary>The id of the last output of the previous page. It has none if its block was undone since.</summary>
+    private const string After = $"({SqliteLedger.SelectFirst}) + @position";
+
+    private const string Owned =
+        "SELECT txid, position, amount, height, is_coinbase, prefix, id FROM coin WHERE address = @address AND spent_height IS NULL";
+
+    /// <summary>Transactions whose txids begin with the same 6 bytes are in the order in which they were stored.</summary>
+    /// <remarks>
+    /// SQLite does not search an index for a pair of values that ends in the id, so the rest of the previous page's group is a query of
+    /// its own.
+    /// </remarks>
+    internal const string SelectUnspent = $"""
+        {Owned} AND prefix = substr(@txid, 1, 6) AND id > coalesce({After}, 0) UNION ALL
+        {Owned} AND prefix > coalesce(substr(@txid, 1, 6), x'') ORDER BY prefix, id LIMIT @count
+        """;
+
+    internal const string SelectLargest = $"""
+        {Owned} AND amount = @amount AND id < coalesce({After}, 1 << 62) UNION ALL
+        {Owned} AND amount < @amount ORDER BY amount DESC, id DESC LIMIT @count
+        """;
+
+    /// <summary>The rows on the other side of a transaction: the payees if the address pays, otherwise the payers.</summary>
+    private const string IsOtherSide =
+        "o.height = y.height AND o.position = y.position AND (o.sent > 0) <> (y.sent > 0) AND o.received + o.sent > 0";
+
+    /// <summary>The last two columns are the only address on the other side, or else the lowest of several.</summary>
+    private const string SelectEntries = $"""
+        SELECT y.height, y.position, f.txid, y.received, y.sent, y.balance, w.address,
+            CASE WHEN w.id IS NULL THEN (SELECT min(p.address) FROM entry o CROSS JOIN owner p ON p.id = o.owner_id WHERE {IsOtherSide}) END
+        FROM entry y CROSS JOIN output f ON f.id = y.output_id
+        LEFT JOIN owner w ON w.id = (SELECT CASE count(*) WHEN 1 THEN o.owner_id END FROM entry o WHERE {IsOtherSide})
+        WHERE y.owner_id = (SELECT id FROM owner WHERE address = @address) AND (y.height, y.position) < (@height, @position)
+        ORDER BY y.height DESC, y.position DESC LIMIT @count
+        """;
+
+    private const string SelectBestHeader =
+        "SELECT h.bytes FROM best_chain c CROSS JOIN header h ON h.id = c.header_id WHERE c.height = @height";
+
+    /// <summary>Returns outputs in the order of the request; null for one that is not on the best chain.</summary>
+    public static IReadOnlyList<StoredCoin?> ReadCoins(StoreSession db, IReadOnlyList<OutPoint> outputs)
+    {
+        using var row = new SqliteStatement(db, SelectRanges);
+        var coins = new StoredCoin?[outputs.Count];
+        for (var start = 0; start < outputs.Count; start += Batch)
+        {
+            var (end, firsts, ranges) = (Math.Min(outputs.Count, start + Batch), new List<int>(), new List<long>());
+            for (var i = start; i < end; i++)
+            {
+                if (i > start && outputs[i].TxId == outputs[i - 1].TxId && outputs[i].Index == outputs[i - 1].Index + 1L)
+                {
+                    ranges[^1]++;
+                    continue;
+                }
+
+                firsts.Add(i);
+                ranges.Add((long)outputs[i].Index * Batch);
+            }
+
+            row.WithJson(ranges).With(Hash256.Join([.. firsts.Select(first => outputs[first].TxId)]));
+            while (row.Run())
+            {
+                var first = firsts[(int)row.Number(0)];
+                var coin = new Coin((ulong)row.Number(2), new Hash256(row.Bytes(3)), checked((int)row.Number(4)), row.Number(5) != 0);
+                coins[first + row.Number(1) - outputs[first].Index] ??= new(coin, row.IsNull(6) ? null : checked((int)row.Number(6)));
+            }
+        }
+
+        return coins;
+    }
+
+    public static IReadOnlyList<Unspent> ReadUnspent(StoreSession db, Hash256 address, OutPoint? after, int count)
+    {
+        using var row = new SqliteStatement(db, SelectUnspent);
+        return ReadPage(row.With(address).With(after?.TxId.ToArray()).With(after?.Index ?? -1L).With(count));
+    }
+
+    public static IReadOnlyList<Unspent> ReadLargest(StoreSession db, Hash256 address, Unspent? after, int count)
+    {
+        using var row = new SqliteStatement(db, SelectLargest);
+        row.With(address).With((long?)after?.Amount ?? long.MaxValue).With(after?.Output.TxId.ToArray()).With(after?.Output.Index ?? 0L);
+        return ReadPage(row.With(count));
+    }
+
+    public static AddressPayment[] ReadHistory(StoreSession db, Hash256 address, TransactionPlace before, int count)
+    {
+        using SqliteStatement row = new(db, SelectEntries), header = new(db, SelectBestHeader);
+        var (page, height, timestamp) = (new List<AddressPayment>(), -1, (uint?)null);
+        row.With(address).With(before.Height).With(before.Position).With(count);
+        while (row.Run())
+        {
+            var place = new TransactionPlace((int)row.Number(0), (int)row.Number(1));
+            if (place.Height != height)
+                (height, timestamp) = (place.Height, header.With(place.Height).Run() ? BlockHeader.Read(header.Bytes(0)).Timestamp : null);
+            if (timestamp is null) continue;
+            var hasOthers = !row.IsNull(7);
+            page.Add(new(new Hash256(row.Bytes(2)), place, (ulong)row.Number(3), (ulong)row.Number(4), timestamp.Value)
+            {
+                Balance = row.IsNull(5) ? null : UnspentSum.AmountOf(row.Bytes(5)),
+                Other = row.Bytes(hasOthers ? 7 : 6) is [_, ..] other ? new Hash256(other) : null,
+                HasOthers = hasOthers,
+            });
+        }
+
+        return [.. page];
+    }
+
+    private static List<Unspent> ReadPage(SqliteStatement row)
+    {
+        var page = new List<Unspent>();
+        while (row.Run())
+        {
+            var output = new OutPoint(new Hash256(row.Bytes(0)), (uint)row.Number(1));
+            page.Add(new Unspent(output, (ulong)row.Number(2), (int)row.Number(3), row.Number(4) != 0));
+        }
+
+        return page;
+    }
+}
