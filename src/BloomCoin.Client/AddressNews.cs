@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using BloomCoin.Chain;
+using BloomCoin.Client.Reading;
 
 namespace BloomCoin.Client;
 
@@ -8,7 +9,7 @@ namespace BloomCoin.Client;
 /// </summary>
 internal sealed class AddressNews(IBloomClient node, TimeProvider time)
 {
-    /// <summary>The most followers that query the node at a time.</summary>
+    /// <summary>The most current followers that query the node at a time.</summary>
     // Tests: AddressNewsTests.
     public const int MaxQueries = 3;
 
@@ -18,6 +19,9 @@ internal sealed class AddressNews(IBloomClient node, TimeProvider time)
 
     /// <summary>The current reader; null while there is none.</summary>
     private Reading? _reading;
+
+    /// <summary>Gives the replays of an application their permits. It admits all: the application decides how many it starts.</summary>
+    private ReadLimiter Replays => LazyInitializer.EnsureInitialized(ref field, () => new(time, MaxQueries, maxOpen: int.MaxValue));
 
     /// <summary>Returns the instance that all followers of a client share.</summary>
     public static AddressNews Of(IBloomClient node, TimeProvider time) => Shared.GetValue(node, _ => new AddressNews(node, time));
@@ -44,6 +48,8 @@ internal sealed class AddressNews(IBloomClient node, TimeProvider time)
             throw;
         }
     }
+
+    public async Task<LongRead> AdmitReplay(CancellationToken cancellation) => (await Replays.Admit(this, abort: null, cancellation))!;
 
     private Reading Start()
     {

@@ -1,5 +1,7 @@
+using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using BloomCoin.Chain;
+using BloomCoin.Client.Reading;
 
 namespace BloomCoin.Client;
 
@@ -9,11 +11,17 @@ namespace BloomCoin.Client;
 /// </summary>
 internal sealed class AddressSubscription : IDisposable
 {
+    /// <summary>The most news of a part of a query. They stay in memory until the reader has taken them.</summary>
+    private const int NewsInAPart = 100;
+
     /// <summary>The pause after a query, so that a busy address is read in batches.</summary>
     public static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The time after which a query that could not finish is repeated without an event.</summary>
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(2);
+
+    /// <summary>The time after which a part of a query ends with its next step.</summary>
+    private static readonly TimeSpan PartTime = TimeSpan.FromMilliseconds(20);
 
     private readonly Channel<bool> _signal = Channel.CreateBounded<bool>(1);
     private readonly FollowedAddresses _followed;
@@ -35,10 +43,13 @@ internal sealed class AddressSubscription : IDisposable
 
     public Hash256 Address { get; }
 
+    /// <summary>The last block of the shared news.</summary>
+    public NamedBlock Tip => _followed.Tip;
+
     /// <summary>Whether every change of the chain wakes it. True while its owner reads, who may find a payment that is not final.</summary>
     public bool IsUnsettled => _isUnsettled;
 
-    /// <summary>Runs a query, or a part of one, while few others run. Thousands at once would hold up the node's blocks.</summary>
+    /// <summary>Runs a query of a current follower while few others run. Thousands at once would hold up the node's blocks.</summary>
     public async Task<T> InTurn<T>(Func<Task<T>> query, CancellationToken cancellation)
     {
         await _turns.WaitAsync(cancellation);
@@ -49,6 +60,35 @@ internal sealed class AddressSubscription : IDisposable
         finally
         {
             _turns.Release();
+        }
+    }
+
+    /// <summary>Runs a query in short parts. The reader gets the news between them, so a slow reader holds nobody up.</summary>
+    /// <param name="query">The news, and null after a step without any.</param>
+    /// <param name="replay">The long read whose permits run the parts; null for a current follower, which must not wait for those.</param>
+    /// <param name="cancellation">Ends the query.</param>
+    public async IAsyncEnumerable<PaymentNews> ReadInParts(
+        IAsyncEnumerable<PaymentNews?> query, LongRead? replay, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        await using var steps = query.GetAsyncEnumerator(cancellation);
+        var part = new List<PaymentNews>();
+        for (var hasMore = true; hasMore; part.Clear())
+        {
+            if (replay is not null) await replay.Run(cancellation);
+            hasMore = await (replay is null ? InTurn(ReadPart, cancellation) : ReadPart());
+            replay?.Pause();
+            foreach (var news in part) yield return news;
+        }
+
+        async Task<bool> ReadPart()
+        {
+            for (var start = _time.GetTimestamp(); await steps.MoveNextAsync();)
+            {
+                if (steps.Current is { } news) part.Add(news);
+                if (part.Count == NewsInAPart || _time.GetElapsedTime(start) >= PartTime) return true;
+            }
+
+            return false;
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Client.Reading;
 
 namespace BloomCoin.Client;
 
@@ -56,19 +57,8 @@ public static class BlockReading
     /// <summary>Reads the blocks between two heights, both included, as bytes. Apart from that, it is like <see cref="ReadBlocks"/>.</summary>
     public static async IAsyncEnumerable<BlockBatch> ReadBatches(this IChainClient chain, int start, int end, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
-        Hash256? last = null;
-        for (var next = start; next <= end;)
-        {
-            var headers = await chain.GetHeaders(next, Math.Min(MaxBatch, end + 1 - next), cancellation);
-            if (headers.Count == 0 || (last is not null && BlockHeader.Read(headers[0]).PrevHash != last)) throw new ChainReorganisedException($"the chain was reorganised below height {next}");
-
-            var hashes = new Hash256[headers.Count];
-            for (var i = 0; i < hashes.Length; i++) hashes[i] = BlockHeader.HashOf(headers[i]);
-            var answer = await chain.GetBlocks(hashes, MaxBatchBytes, cancellation);
-            yield return answer.Found;
-            next += answer.Answered;
-            last = hashes[answer.Answered - 1];
-        }
+        for (var batches = new BatchReader(chain, start, end, MaxBatchBytes); !batches.IsAtEnd;)
+            yield return await batches.ReadNext(cancellation);
     }
 }
 

@@ -4,6 +4,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Rules;
 using BloomCoin.Client.Facts;
+using BloomCoin.Client.Reading;
 using BloomCoin.Keys;
 
 namespace BloomCoin.Client;
@@ -23,8 +24,8 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
     /// <summary>The same for all followers of a process. Each may still remember as many as fit into a position.</summary>
     public const int MaxPendingInAll = 100_000, AlwaysRemembered = 40;
 
-    /// <summary>The news of a query that are collected before its turn ends, so that a slow reader does not keep the turn.</summary>
-    private const int NewsInATurn = 100;
+    /// <summary>The newest blocks, whose payments a follower can lack and still be current.</summary>
+    private const int RecentBlocks = 2;
 
     /// <summary>
     /// How long to wait for a current node that is behind a position. The node that made it may have had a block a moment earlier.
@@ -64,6 +65,9 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
 
     /// <summary>Whether the last read could not finish, or found something that the mempool may not have followed yet.</summary>
     private bool _mustReadAgain;
+
+    /// <summary>Admits a replay as a long read of a silo; null in an application.</summary>
+    public Func<CancellationToken, Task<LongRead>>? AdmitReplay { get; init; }
 
     private bool HasRoom => _unsettled.Count < (Volatile.Read(ref _rememberedInAll) < MaxPendingInAll ? MaxPending : AlwaysRemembered);
 
@@ -111,12 +115,11 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
                 }
                 else if (_mustReadAgain || !subscription.IsBehind(_last))
                 {
-                    await using var parts = Query(subscription, cancellation).Chunk(NewsInATurn).GetAsyncEnumerator(cancellation);
-                    for (var hasMore = true; hasMore && await subscription.InTurn(() => parts.MoveNextAsync().AsTask(), cancellation);)
-                    {
-                        hasMore = parts.Current.Length == NewsInATurn;
-                        foreach (var news in parts.Current) yield return news;
-                    }
+                    using var replay = await NeedsReplay(subscription, cancellation)
+                        ? await (AdmitReplay ?? AddressNews.Of(node, time).AdmitReplay)(cancellation)
+                        : null;
+                    await foreach (var news in subscription.ReadInParts(Query(subscription, cancellation), replay, cancellation))
+                        yield return news;
                 }
 
                 var isUnsettled = !subscription.Continues(_last) || _unsettled.Count > 0 || _awaited > _final.Height;
@@ -160,7 +163,17 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
         }
     }
 
-    private async IAsyncEnumerable<PaymentNews> Query(
+    /// <summary>Returns whether the address has transactions to report that are older than the newest blocks.</summary>
+    private async Task<bool> NeedsReplay(AddressSubscription subscription, CancellationToken cancellation)
+    {
+        var older = subscription.Tip.Height - RecentBlocks;
+        if (older <= _final.Height) return false;
+        var page = await subscription.InTurn(() => node.Ledger.GetHistory(address, new(older + 1, 0), 1, cancellation), cancellation);
+        return page.Transactions is [var newest] && newest.Place.Height > _final.Height;
+    }
+
+    /// <summary>Yields null after each step that has no news, so that its caller can let other readers run.</summary>
+    private async IAsyncEnumerable<PaymentNews?> Query(
         AddressSubscription subscription, [EnumeratorCancellation] CancellationToken cancellation)
     {
         _mustReadAgain = false;
@@ -291,7 +304,7 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
     /// <summary>
     /// Reports the unsettled payments that are neither where they were reported nor in a block, and the new pending ones.
     /// </summary>
-    private async IAsyncEnumerable<PaymentNews> ReadMempool([EnumeratorCancellation] CancellationToken cancellation)
+    private async IAsyncEnumerable<PaymentNews?> ReadMempool([EnumeratorCancellation] CancellationToken cancellation)
     {
         var paying = (await node.Mempool.FindPaying(address, cancellation)).ToHashSet();
         _read.IntersectWith(paying);
@@ -316,6 +329,8 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
                 if (HasRoom && !_unsettled.ContainsKey(payment.Output))
                     yield return Report(payment with { Payer = payers[payment.Output.TxId] });
             }
+
+            yield return null;
         }
     }
 
@@ -337,7 +352,7 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
     }
 
     /// <summary>Reports the payments that have become final, and then those in newer blocks.</summary>
-    private async IAsyncEnumerable<PaymentNews> ReadChain(NamedBlock tip, [EnumeratorCancellation] CancellationToken cancellation)
+    private async IAsyncEnumerable<PaymentNews?> ReadChain(NamedBlock tip, [EnumeratorCancellation] CancellationToken cancellation)
     {
         if (tip == _final) yield break;
         if (tip.Height < _last.Height || (await node.Ledger.GetHistory(address, null, 1, cancellation)).IndexedHeight < tip.Height)
@@ -352,6 +367,8 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
             var start = state == PaymentState.Final ? _final.Height : _last.Height;
             await foreach (var payments in PaymentHistory.Read(node, address, start, end, state, cancellation))
             {
+                yield return null;
+                if (payments.Count == 0) continue;
                 var blocks = payments.GroupBy(payment => payment.Height!.Value).ToList();
                 if (await FindOnChainOf(tip, blocks.ConvertAll(block => block.Key), cancellation) is not { } named) yield break;
                 foreach (var news in named.Zip(blocks).SelectMany(one => ReportBlock(new PaidBlock(one.First, [.. one.Second]), state)))

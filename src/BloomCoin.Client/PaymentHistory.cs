@@ -17,6 +17,7 @@ internal static class PaymentHistory
     private const int Group = 100;
 
     /// <summary>Returns the payments between two heights, oldest first, in groups of whole blocks. The first height is left out.</summary>
+    /// <remarks>An empty group follows each step of the work, because one payment can take a thousand times as long as another.</remarks>
     public static async IAsyncEnumerable<List<PaymentNews>> Read(
         IBloomClient node, Hash256 address, int after, int end, PaymentState state, [EnumeratorCancellation] CancellationToken cancellation)
     {
@@ -37,9 +38,11 @@ internal static class PaymentHistory
                     payments.AddRange(ResolvedTransaction.PaymentsAmong(row.Txid, [.. outputs[row.Txid]], address, state)
                         .Select(payment => payment with { Height = row.Place.Height, Payer = row.HasOthers ? null : row.Other }));
                 }
+
+                yield return [];
             }
 
-            if (payments.Count > 0) yield return payments;
+            yield return payments;
         }
     }
 

@@ -1,3 +1,4 @@
+using BloomCoin.Web.Api;
 using Orleans.Dashboard;
 
 namespace BloomCoin.Web;
@@ -23,7 +24,7 @@ internal static class Dashboard
                 return Results.Redirect($".{Path}/{context.Request.QueryString}", permanent: true).ExecuteAsync(context);
             context.SetEndpoint(null);
             return pages.Value(context);
-        }).Requires(Right.Operate).DisableRequestTimeout().ExcludeFromDescription();
+        }).Requires(Right.Operate).DisableRequestTimeout().ExcludeFromDescription().AsShort();
     }
 
     private static RequestDelegate Pages(IServiceProvider services)

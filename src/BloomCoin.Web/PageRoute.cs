@@ -4,6 +4,7 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using BloomCoin.Chain;
+using BloomCoin.Web.Api;
 using Microsoft.AspNetCore.StaticFiles;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Net.Http.Headers;
@@ -26,7 +27,7 @@ internal static class PageRoute
 
     public static void MapPage(this IEndpointRouteBuilder application)
     {
-        var pages = application.MapGroup("").ExcludeFromDescription().ForCustomers();
+        var pages = application.MapGroup("").ExcludeFromDescription().ForCustomers().AsShort();
         foreach (var (path, module) in Pages)
             pages.MapGet(path, context => PageFile.SendPage(context, module)).WithRequestTimeout(PageTimeout);
         foreach (var name in PageFile.Names.Where(name => !name.EndsWith(".html", StringComparison.Ordinal)))

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using BloomCoin.Client.Reading;
 using BloomCoin.Web.Api;
 using BloomCoin.Web.Live;
 using Microsoft.AspNetCore.Diagnostics;
@@ -9,6 +10,7 @@ using Microsoft.AspNetCore.Http.Timeouts;
 using Microsoft.AspNetCore.HttpOverrides;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace BloomCoin.Web;
@@ -48,7 +50,8 @@ public static class WebExtensions
             Timeout = RequestTimeout,
             WriteTimeoutResponse = _ => throw new TimeoutException($"no answer within {RequestTimeout.TotalSeconds} s"),   // lets NodeProblems log and explain it
         });
-        services.AddSingleton<ApiRate>().AddSingleton<StoppingNode>().AddSingleton<PaymentGate>();
+        services.AddSingleton<ApiRate>().AddSingleton<StoppingNode>().AddSingleton<PaymentGate>().AddSingleton<ReadGate>();
+        services.TryAddSingleton(provider => new ReadLimiter(provider.GetRequiredService<TimeProvider>(), ReadLimiter.Cores));
         services.AddProblemDetails(problems => problems.CustomizeProblemDetails = NodeProblems.AddDetail);
         services.AddSingleton<NodeProblems>().AddSingleton<IExceptionHandler>(provider => provider.GetRequiredService<NodeProblems>());
         services.AddValidation();
@@ -108,6 +111,7 @@ public static class WebExtensions
         application.Use(RequestBodies.Receive);
         Use<PaymentGate>();
         Use<AccessControl>();
+        Use<ReadGate>();
         application.UseApiPage();
         // The first document of a process can take longer than the time limit on a busy machine.
         application.MapOpenApi("/openapi/{documentName}.json").WithMetadata(ApiRate.Limited).DisableRequestTimeout().ForCustomers();

@@ -71,7 +71,7 @@ public sealed class ClientPort : PipeReader, IDuplexPipe
     public override void Complete(Exception? exception = null) => _input.Complete(exception);
 
     /// <summary>Returns whether a sender is outside the silos. A silo's code that is no grain calls as a "hosted" client.</summary>
-    internal static bool IsApplication(GrainId sender) => sender.IsClient() && !sender.Key.AsSpan().StartsWith("hosted-"u8);
+    public static bool IsApplication(GrainId sender) => sender.IsClient() && !sender.Key.AsSpan().StartsWith("hosted-"u8);
 
     /// <summary>Returns false while the preamble is incomplete. With a silo's name in it, a client would get that silo's answers.</summary>
     private bool CheckPreamble()

@@ -10,8 +10,9 @@ namespace BloomCoin.Grains.Workers;
 /// <remarks>
 /// A block never changes, so a cached one is returned without a query for its height and without a call to its segment, which may be on another silo.
 /// The cache pays off because peers that download the chain request the same blocks one after the other.
+/// Reentrant, so that a client's call that waits for a permit keeps no peer waiting.
 /// </remarks>
-[StatelessWorker]
+[StatelessWorker, Reentrant]
 internal sealed class BlockReaderGrain(IChainStore store, BlockGathering bodies, TimeProvider time)
     : Grain, IBlockReaderGrain, IIncomingGrainCallFilter
 {

@@ -2,6 +2,7 @@ using System.Net;
 using System.Runtime.InteropServices;
 using BloomCoin.Chain;
 using BloomCoin.Client;
+using BloomCoin.Client.Reading;
 using BloomCoin.Client.Tls;
 using BloomCoin.Gateway;
 using BloomCoin.Grains;
@@ -42,8 +43,9 @@ internal sealed class NodeComposition(
         adjust?.Invoke(builder.Services);
 
         var application = builder.Build();
-        application.MapHealthChecks("/health/live", new() { Predicate = check => check.Name == LiveCheck.Name }).AllowAnonymous();
-        application.MapHealthChecks("/health/ready", new HealthCheckOptions { ResponseWriter = ReadyCheck.WriteReason }).AllowAnonymous();
+        var health = application.MapGroup("/health").AllowAnonymous().AsShort();
+        health.MapHealthChecks("/live", new() { Predicate = check => check.Name == LiveCheck.Name });
+        health.MapHealthChecks("/ready", new HealthCheckOptions { ResponseWriter = ReadyCheck.WriteReason });
         application.MapBloomMetrics();
         application.MapBloomCoinWeb();
         return application;
@@ -81,12 +83,17 @@ internal sealed class NodeComposition(
         builder.Services.Configure<GossipOptions>(configuration.GetSection(GossipOptions.Section));
         var gateway = configuration.Bind<GatewayOptions>(GatewayOptions.Section);
         if (gateway.AllowPrivateAddresses is { } allowPrivate) builder.Services.AddSingleton(new AddressBookSettings(allowPrivate));
+
+        // On PostgreSQL, a read spends about half of its time waiting for the database.
+        var permits = ReadLimiter.Cores * (storage.DataDirectory is null ? 2 : 1);
+        builder.Services.AddSingleton(services => new ReadLimiter(services.GetRequiredService<TimeProvider>(), permits));
         builder.UseOrleans(silo =>
         {
             var shared = SharedSettings.In(configuration, parameters, key.Key?.Address);
             SiloSetup.Configure(
                 silo, _node.Roles, _cluster, previousGeneration, tls, parameters, storage, mining.Settings.Key?.Address, shared);
             ClientAccess.Configure(silo, _cluster, _http);
+            silo.AddIncomingGrainCallFilter<ClientQueries>();
             if (_http.Dashboard || storage.DataDirectory is null)
                 SiloSetup.AddDashboard(silo, timesCalls: _http.Dashboard, showsLog: builder.Environment.IsDevelopment());
         });

@@ -4,6 +4,7 @@ using BloomCoin.Chain;
 using BloomCoin.Grains;
 using BloomCoin.Node.Configuration;
 using BloomCoin.Peering;
+using BloomCoin.Web.Api;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging.Console;
 using OpenTelemetry;
@@ -48,7 +49,7 @@ internal static class Telemetry
     /// <summary>Maps /metrics and adds the metrics of the process.</summary>
     public static void MapBloomMetrics(this WebApplication application)
     {
-        application.MapPrometheusScrapingEndpoint("/metrics");
+        application.MapPrometheusScrapingEndpoint("/metrics").AsShort();
         ProcessMetrics.Add(application.Services.GetRequiredService<IMeterFactory>());
     }
 

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using BloomCoin.Web.Api;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace BloomCoin.Web.Access;
@@ -28,7 +29,7 @@ internal static class DashboardLogin
     {
         (context.Response.ContentType, context.Response.Headers.ContentSecurityPolicy) = ("text/html; charset=utf-8", Policy);
         return context.Response.WriteAsync($"<!doctype html><title>Dashboard</title><script>{Script}</script>", context.RequestAborted);
-    }).AllowAnonymous().ExcludeFromDescription();
+    }).AllowAnonymous().ExcludeFromDescription().AsShort();
 
     /// <summary>Returns whether a request is for the dashboard and has the cookie. Compares in constant time.</summary>
     public static bool Admits(HttpContext context) =>

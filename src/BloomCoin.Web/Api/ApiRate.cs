@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Threading.RateLimiting;
+using BloomCoin.Client.Reading;
 using Microsoft.Net.Http.Headers;
 
 namespace BloomCoin.Web.Api;
@@ -28,16 +29,22 @@ internal sealed class ApiRate(WebSettings settings) : IMiddleware, IDisposable
             ReplenishmentPeriod = TimeSpan.FromSeconds(1),
         }));
 
-    public Task InvokeAsync(HttpContext context, RequestDelegate next)
-    {
-        if (context.GetEndpoint()?.Metadata.Contains(Limited) != true || context.HasToken || TryTake(CallerAccount.Of(context)))
-            return next(context);
-        context.Response.Headers[HeaderNames.RetryAfter] = "1";
-        return TypedResults.Problem(string.Create(CultureInfo.InvariantCulture, $"more than {settings.RequestsPerSecond} requests per second from one address"), statusCode: 429)
-            .ExecuteAsync(context);
-    }
+    public Task InvokeAsync(HttpContext context, RequestDelegate next) =>
+        context.GetEndpoint()?.Metadata.Contains(Limited) != true || context.HasToken || TryTake(CallerAccount.Of(context))
+            ? next(context)
+            : Refuse(context);
 
     public void Dispose() => _limiter.Dispose();
+
+    /// <remarks>The delay keeps callers that repeat at once from filling the processor. Like the buckets, it runs on real time.</remarks>
+    private async Task Refuse(HttpContext context)
+    {
+        await Task.Delay(ReadLimiter.LongestWait, TimeProvider.System, context.RequestAborted)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        context.Response.Headers[HeaderNames.RetryAfter] = "1";
+        await TypedResults.Problem(string.Create(CultureInfo.InvariantCulture, $"more than {settings.RequestsPerSecond} requests per second from one address"), statusCode: 429)
+            .ExecuteAsync(context);
+    }
 
     private bool TryTake(CallerAccount caller)
     {

@@ -11,7 +11,8 @@ internal sealed class BackupRoute
     public static void Map(IEndpointRouteBuilder api) => api.MapGet("/backup", new BackupRoute().Get).Requires(Right.Operate)
         .WithName("getBackup").WithSummary("Returns a backup of a node on SQLite, one at a time").WithTags("Node")
         .WithDescription("Contains the chain, pending transactions, bans and addresses of nodes. Its last line has the network, the height and a checksum.")
-        .Produces(StatusCodes.Status200OK, contentType: BlockTransfer.Binary).ProducesProblem(StatusCodes.Status404NotFound).DisableRequestTimeout();
+        .Produces(StatusCodes.Status200OK, contentType: BlockTransfer.Binary).ProducesProblem(StatusCodes.Status404NotFound)
+        .DisableRequestTimeout().AsShort();
 
     private async Task<IResult> Get([FromServices] WebSettings settings, [FromServices] ChainParameters network, HttpContext context)
     {

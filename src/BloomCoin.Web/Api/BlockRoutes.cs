@@ -111,7 +111,7 @@ internal static class TipRoute
     public static void Map(IEndpointRouteBuilder api)
     {
         api.MapGet("/tip", Get).WithName("getTip").WithSummary("Returns the last block of the best chain, and the final one")
-            .WithTags("Chain").DisableValidation();
+            .WithTags("Chain").DisableValidation().AsShort();
         api.MapGet("/supply", GetSupply).Requires(Right.Read).WithName("getSupply")
             .WithSummary("Returns the number and the sum of all unspent outputs").WithTags("Chain");
     }

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
 using BloomCoin.Chain;
 using BloomCoin.Client;
+using BloomCoin.Client.Reading;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -13,14 +14,13 @@ internal static class BlockTransfer
 {
     public const string Binary = "application/octet-stream";
 
-    /// <summary>The maximum number of exports at the same time from one silo, and to one address.</summary>
-    public const int MaxExports = 8, MaxPerAddress = 2;
+    /// <summary>The size at which a part of an export ends, and other reads get their turn.</summary>
+    private const int PartBytes = 256 * 1024;
 
     public static void Map(IEndpointRouteBuilder api)
     {
-        var exports = new OpenStreams(MaxExports, MaxPerAddress);
         api.MapGet("/blocks/raw", (IBloomClient node, HttpContext context, [Description("The height of the first block."), Range(0, int.MaxValue)] int? start, CancellationToken cancellation) =>
-                Export(exports, node, context, start ?? 0, cancellation))
+                Export(node, context, start ?? 0, cancellation))
             .WithName("exportBlocks").WithSummary("Returns all blocks of the best chain from a height on, in their serialized form").WithTags("Chain")
             .WithDescription("Each block follows its length as a little-endian u32. The export ends at the tip that the node had at "
                 + "its start. To continue an interrupted export, start with the height after the last complete block.")
@@ -31,15 +31,14 @@ internal static class BlockTransfer
                 + "the node keeps the blocks before it. Blocks that the node already has are skipped, so you can send a file again, or in several parts.")
             .Accepts<Stream>(Binary).Produces<ImportFacts>()
             .ProducesProblem(StatusCodes.Status415UnsupportedMediaType)
-                .ProducesProblem(StatusCodes.Status422UnprocessableEntity).DisableRequestTimeout();
+                .ProducesProblem(StatusCodes.Status422UnprocessableEntity).DisableRequestTimeout().AsShort();
     }
 
-    private static async Task<IResult> Export(OpenStreams exports, IBloomClient node, HttpContext context, int start, CancellationToken cancellation)
+    private static async Task<IResult> Export(IBloomClient node, HttpContext context, int start, CancellationToken cancellation)
     {
         var tip = await node.Chain.GetTip(cancellation);
         if (start > tip.Height + 1) return Problem.Missing($"the best chain ends at height {tip.Height}");
         if (HeadRequest.Is(context)) return TypedResults.Bytes([], Binary);
-        if (exports.Enter(context) is { } refusal) return refusal;
         return TypedResults.Stream(body => Write(node, start, tip.Height, context, body), Binary);
     }
 
@@ -49,12 +48,18 @@ internal static class BlockTransfer
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
         try
         {
-            await foreach (var blocks in node.Chain.ReadBatches(start, end, limit.Token)) await body.WriteAsync(blocks.Blob, limit.Token);
+            for (var batches = new BatchReader(node.Chain, start, end, PartBytes); !batches.IsAtEnd;)
+            {
+                await WritePart(batches);   // a method of its own, so that nothing refers to the blocks while the client reads
+                await body.FlushAsync(limit.Token);
+            }
         }
         catch (Exception failure) when (failure is ChainReorganisedException || (failure is OperationCanceledException && limit.IsCancellationRequested))
         {
             context.Abort();   // only a closed connection can tell the client now that blocks are missing
         }
+
+        async Task WritePart(BatchReader batches) => await body.WriteAsync((await batches.ReadNext(limit.Token)).Blob, limit.Token);
     }
 
     private static async Task<IResult> Import(

@@ -25,14 +25,14 @@ internal static class EventsRoute
             .WithName("readEvents").WithSummary("Streams new tips, transactions and other events as they happen").WithTags("Node")
             .WithDescription("Server-sent events, each with an event as JSON. The first one has the kind \"start\". "
                 + "Bans are included only with the node's token.")
-            .Produces<EventFacts>(contentType: "text/event-stream").DisableRequestTimeout();
+            .Produces<EventFacts>(contentType: "text/event-stream").DisableRequestTimeout().AsShort();
         api.MapGet("/addresses/{address}/payments", FollowPayments)
             .WithName("followPayments").WithSummary("Streams what happens to the payments to an address").WithTags("Addresses")
             .WithDescription("Server-sent events, each with an event as JSON. Rewards and the change of the address's own payments are "
                 + "left out. The stream waits for a node that lacks blocks or may lack the position. "
                 + "The answer is 409 if a current node does not have the final block of the position.")
             .Produces<PaymentEventFacts>(contentType: "text/event-stream").ProducesProblem(StatusCodes.Status409Conflict)
-            .DisableRequestTimeout();
+            .DisableRequestTimeout().AsShort();   // a replay is a long read of its own
     }
 
     private static IResult ReadEvents(
@@ -52,7 +52,7 @@ internal static class EventsRoute
     }
 
     private static async Task<IResult> FollowPayments(
-        OpenStreams streams, IBloomClient node, TimeProvider time, IOptions<JsonOptions> json, HttpContext context,
+        OpenStreams streams, ReadGate reads, IBloomClient node, TimeProvider time, IOptions<JsonOptions> json, HttpContext context,
         [Description("An Ed25519 public key, 64 hexadecimal digits.")] string address,
         [Description("The position of the last known event, or a height. By default, the stream starts after the last final block.")]
         string? after)
@@ -67,7 +67,7 @@ internal static class EventsRoute
         }
 
         if (streams.Enter(context) is { } refusal) return refusal;
-        var follower = new PaymentFollower(node, payee, time);
+        var follower = new PaymentFollower(node, payee, time) { AdmitReplay = end => reads.AdmitReplay(context, end) };
         PaymentPosition? start = null;
         try
         {

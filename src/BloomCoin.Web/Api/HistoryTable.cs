@@ -30,7 +30,6 @@ internal static partial class HistoryTable
 
     public static void Map(IEndpointRouteBuilder api)
     {
-        var tables = new OpenStreams(BlockTransfer.MaxExports, BlockTransfer.MaxPerAddress);
         MapTable("/addresses/{address}/statement.csv", Statement).WithName("exportStatement")
             .WithSummary("Returns all payments and fees of an address as a table for spreadsheets");
         MapTable("/addresses/{address}/history.csv", History).WithName("exportHistory")
@@ -46,7 +45,7 @@ internal static partial class HistoryTable
                 [Description("The last day in UTC, such as 2026-03-31, or the last minute or second, such as 2026-12-31T23:59:59+01:00.")]
                 string? to,
                 [Description("Add the line \"end\" after the last row, which shows a program that the table is whole.")] bool? end) =>
-                Get(tables, form, node, mempool, context, address, comma == true, StatementPeriod.Parse(from, to), end == true))
+                Get(form, node, mempool, context, address, comma == true, StatementPeriod.Parse(from, to), end == true))
             .WithDescription("In UTF-8, newest first, with times in UTC. Each row has the balance after it.")
             .WithTags("Addresses").Produces(StatusCodes.Status200OK, contentType: Type).DisableRequestTimeout();
     }
@@ -59,7 +58,7 @@ internal static partial class HistoryTable
         $"\"{FormulaStart().Replace(text, "'").Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 
     private static async Task<IResult> Get(
-        OpenStreams tables, Form form, IBloomClient node, PendingTransactions mempool, HttpContext context, string address, bool hasComma,
+        Form form, IBloomClient node, PendingTransactions mempool, HttpContext context, string address, bool hasComma,
         StatementPeriod? period, bool marksEnd)
     {
         var cancellation = context.RequestAborted;
@@ -77,7 +76,6 @@ internal static partial class HistoryTable
         }
 
         if (HeadRequest.Is(context)) return TypedResults.Bytes([], Type);
-        if (tables.Enter(context) is { } refusal) return refusal;
 
         var pending = await AddressHistory.FindPending(node, waiting, owner, newest, cancellation);
         if (marksEnd) context.Response.Headers[EndHeader] = EndLine;
@@ -134,14 +132,21 @@ internal static partial class HistoryTable
         while (page.Length > 0 && !table.Period.BeginsAfter(page[0]))
         {
             if (page[0].Balance is { } stated && (Int128)stated != table.Balance) return false;
-            var rows = await AddressHistory.Describe(node, owner, page, final, end);
-            foreach (var row in rows) await table.Write(row);
-            page = rows.Count < page.Length
-                ? page[rows.Count..]
+            var written = await WriteRows();   // a method of its own, so that nothing refers to the rows while the client reads
+            page = written < page.Length
+                ? page[written..]
                 : (await node.Ledger.GetHistory(owner, page[^1].Place, Page, end)).Transactions;
+            if (page.Length > 0) await table.Flush(end);
         }
 
         return true;
+
+        async Task<int> WriteRows()
+        {
+            var rows = await AddressHistory.Describe(node, owner, page, final, end);
+            foreach (var row in rows) await table.Write(row);
+            return rows.Count;
+        }
     }
 
     private static List<Line> ListTransaction(HistoryFacts row) =>
@@ -217,6 +222,8 @@ internal static partial class HistoryTable
         }
 
         public Task WriteCells(string[] cells) => text.WriteLineAsync(string.Join(hasComma ? ';' : ',', cells));
+
+        public Task Flush(CancellationToken cancellation) => text.FlushAsync(cancellation);
 
         private string Format(Int128 units) =>
             $"{(units < 0 ? "-" : "")}{Amount.Format((UInt128)Int128.Abs(units))}".Replace('.', hasComma ? ',' : '.');

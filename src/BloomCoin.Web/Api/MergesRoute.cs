@@ -15,7 +15,7 @@ internal static class MergesRoute
     public static void Map(IEndpointRouteBuilder api) => api.MapGet("/merges", Follow)
         .WithName("followMerges").WithSummary("Streams the last merge of each height, soon after its block").WithTags("Phases")
         .WithDescription("Server-sent events, each with a merge and its contributors as JSON, and with the height as its id.")
-        .Produces<PhasesFacts>(contentType: "text/event-stream").DisableRequestTimeout();
+        .Produces<PhasesFacts>(contentType: "text/event-stream").DisableRequestTimeout().AsShort();
 
     private static async Task<IResult> Follow(
         OpenStreams streams, IBloomClient node, TimeProvider time, IOptions<JsonOptions> json, HttpContext context,

@@ -19,10 +19,11 @@ internal static class NodeRoutes
     {
         api.MapGet("/status", GetStatus).WithName("getStatus").WithSummary("Returns the state of the node and of its parts").WithTags("Node")
             .WithDescription("Contains the tip, the final block, the pace, the sync, the health with its reasons, miners, pending "
-                + "transactions, gateways and silos. The addresses of silos are \"hidden\" without the node's token.");
+                + "transactions, gateways and silos. The addresses of silos are \"hidden\" without the node's token.").AsShort();
         api.MapGet("/network", GetNetwork).WithName("getNetwork")
-            .WithSummary("Returns the sealers, coins and fee rate, with later changes").WithTags("Node");
-        api.MapGet("/sync", GetSync).WithName("getSync").WithSummary("Returns the progress of the block download").WithTags("Node");
+            .WithSummary("Returns the sealers, coins and fee rate, with later changes").WithTags("Node").AsShort();
+        api.MapGet("/sync", GetSync).WithName("getSync").WithSummary("Returns the progress of the block download").WithTags("Node")
+            .AsShort();
     }
 
     private static async Task<StatusFacts> GetStatus(

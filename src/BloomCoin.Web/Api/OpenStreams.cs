@@ -2,7 +2,7 @@ namespace BloomCoin.Web.Api;
 
 /// <summary>
 /// Limits the long requests that are open at the same time, in total and for each address, so that one client cannot exclude all others.
-/// All streams of events share the instance of the services; exports have smaller ones.
+/// All streams of events share the instance of the services; backups and waits for finality have smaller ones.
 /// </summary>
 internal sealed class OpenStreams(int total, int perCaller)
 {
@@ -24,8 +24,8 @@ internal sealed class OpenStreams(int total, int perCaller)
             var own = _open.GetValueOrDefault(caller);
             if (_count == total || own == perCaller)
             {
-                return TypedResults.Problem(
-                    $"too many open requests of this kind: the limit is {perCaller} per address and {total} in total", statusCode: StatusCodes.Status503ServiceUnavailable);
+                return Problem.Busy(
+                    context, $"too many open requests of this kind: the limit is {perCaller} per address and {total} in total");
             }
 
             _open[caller] = own + 1;

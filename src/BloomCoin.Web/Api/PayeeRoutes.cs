@@ -17,25 +17,19 @@ internal static class PayeeRoutes
     /// <summary>The longest link that is drawn, in characters. One with the longest reference has about 600.</summary>
     private const int MaxLink = 1000;
 
-    /// <summary>
-    /// The longest table that is read at once, in characters: about a hundred payees, whose addresses are checked in 10 ms.
-    /// </summary>
-    private const int MaxShortTable = 8 * 1024;
-
-    /// <summary>Lets longer tables take one core at most, without delaying the short ones.</summary>
-    private static readonly SemaphoreSlim Turn = new(1, 1);
-
     public static void Map(IEndpointRouteBuilder api)
     {
         api.MapGet("/payment-request", GetRequest).WithName("getPaymentRequest").WithSummary("Reads or makes a payment link").WithTags("Payments")
-            .WithDescription("Refuses what the payer cannot mean: a mistyped address, a link for another network, or an amount that contradicts the link.");
+            .WithDescription("Refuses what the payer cannot mean: a mistyped address, a link for another network, or an amount that contradicts the link.")
+            .AsShort();
         api.MapGet("/payment-request/qr", DrawCode).WithName("getPaymentCode").WithSummary("Draws the QR code of a payment link").WithTags("Payments")
+            .ForPayments()
             .Produces(StatusCodes.Status200OK, contentType: "image/svg+xml");
         api.MapPost("/payees", ReadPayees).ForEverybody(whenClosed: Right.Read)
             .WithName("readPayees").WithSummary("Reads a table of payees").WithTags("Payments")
             .WithDescription("`table` is separated by tabs, commas or semicolons, as spreadsheets copy or save it. `address_column`, "
                 + "`amount_column` and the list `ignored_columns` settle an ambiguous table.")
-            .ProducesProblem(StatusCodes.Status413PayloadTooLarge).WithMetadata(new RequestSizeLimitAttribute(MaxTable));
+            .ProducesProblem(StatusCodes.Status413PayloadTooLarge).WithMetadata(new RequestSizeLimitAttribute(MaxTable)).ForPayments();
     }
 
     private static Results<Ok<PaymentRequestFacts>, ProblemHttpResult> GetRequest(
@@ -72,7 +66,7 @@ internal static class PayeeRoutes
         return TypedResults.Text(drawing.GetGraphic(), "image/svg+xml");
     }
 
-    private static async Task<Results<Ok<PayeesFacts>, ProblemHttpResult>> ReadPayees([FromServices] ChainParameters network, PayeeTable payees, CancellationToken cancellation)
+    private static Results<Ok<PayeesFacts>, ProblemHttpResult> ReadPayees([FromServices] ChainParameters network, PayeeTable payees)
     {
         if (payees.Table is null) return Problem.Malformed("table is missing");
         var choice = new ColumnChoice
@@ -81,16 +75,7 @@ internal static class PayeeRoutes
             Amount = payees.AmountColumn,
             Ignored = payees.IgnoredColumns ?? [],
         };
-        if (payees.Table.Length <= MaxShortTable) return TypedResults.Ok(Read(payees.Table, choice, network));
-        await Turn.WaitAsync(cancellation);
-        try
-        {
-            return TypedResults.Ok(Read(payees.Table, choice, network));
-        }
-        finally
-        {
-            Turn.Release();
-        }
+        return TypedResults.Ok(Read(payees.Table, choice, network));
     }
 
     private static PayeesFacts Read(string table, ColumnChoice choice, ChainParameters network)

@@ -27,9 +27,9 @@ internal static class ProposalRoutes
     {
         api.MapGet("/network/definition", GetDefinition).WithName("getDefinition").WithTags(Tag)
             .WithSummary("Returns the present definition as a file for other nodes")
-            .Produces<JsonElement>().ProducesProblem(StatusCodes.Status404NotFound);
+            .Produces<JsonElement>().ProducesProblem(StatusCodes.Status404NotFound).AsShort();
         api.MapGet("/network/amendments", ListAdopted).WithName("listAmendments").WithTags(Tag)
-            .WithSummary("Returns the proofs of the amendments that the network has adopted");
+            .WithSummary("Returns the proofs of the amendments that the network has adopted").AsShort();
         api.MapGet("/proposals", List).WithName("listProposals").WithSummary("Lists the open proposals").WithTags(Tag);
         api.MapGet("/proposals/{id}", Get).WithName("getProposal")
             .WithSummary("Returns a proposal, with its height once adopted").WithTags(Tag)

@@ -25,14 +25,14 @@ internal static class TransactionRoutes
         api.MapGet("/transactions/{txid}", Get).WithName("getTransaction").WithSummary("Returns a transaction that is pending or in a block").WithTags("Transactions")
             .WithDescription("Finds pending transactions and those on the best chain, but not those on a side branch. "
                 + "`wait` also waits for one that this node has not seen yet. A node at which too many requests wait answers at once.")
-            .ProducesProblem(StatusCodes.Status404NotFound);
+            .ProducesProblem(StatusCodes.Status404NotFound).AsShort();
         api.MapGet("/transactions/{txid}/raw", GetBytes).WithName("getTransactionBytes").WithSummary("Returns a transaction in its serialized form").WithTags("Transactions")
-            .Produces(StatusCodes.Status200OK, contentType: BlockTransfer.Binary).ProducesProblem(StatusCodes.Status404NotFound);
+            .Produces(StatusCodes.Status200OK, contentType: BlockTransfer.Binary).ProducesProblem(StatusCodes.Status404NotFound).AsShort();
         api.MapGet("/transactions/{txid}/receipt", GetReceipt).WithName("getReceipt").WithTags("Transactions")
             .WithSummary("Returns the proof that a transaction is final")
             .WithDescription("Anybody who has the definition of the network can verify it. If there is none, the answer 404 says why. "
                 + "`wait` also waits for a transaction that this node has not seen yet.")
-            .ProducesProblem(StatusCodes.Status404NotFound);
+            .ProducesProblem(StatusCodes.Status404NotFound).AsShort();   // the long read begins after the wait
         api.MapPost("/transactions", Submit).ForEverybody(whenClosed: Right.Pay)
             .WithName("submitTransaction").WithSummary("Submits a signed transaction").WithTags("Transactions")
             .WithDescription("The body is `{\"hex\": \"...\"}`. An accepted transaction is stored durably, and you can safely submit "
@@ -89,14 +89,14 @@ internal static class TransactionRoutes
     }
 
     private static async Task<Results<Ok<Receipt>, ProblemHttpResult>> GetReceipt(
-        HttpContext http, IBloomClient node, FinalityWaits waits,
+        HttpContext http, IBloomClient node, FinalityWaits waits, ReadGate reads,
         [Description("The transaction id, 64 hexadecimal digits.")] string txid,
         [Description(WaitText), Range(0, FinalityWaits.MaxSeconds)] int? wait,
         CancellationToken cancellation)
     {
         if (!Hash256.TryParse(txid, out var id)) return Problem.Malformed($"{txid} is not a transaction id of 64 hexadecimal digits");
         if (wait > 0) await waits.Wait(http, id, TimeSpan.FromSeconds(wait.Value), cancellation);
-        var (receipt, whyNot) = await node.Chain.FindReceipt(id, cancellation);
+        var (receipt, whyNot) = await reads.ReadForPayment(http, () => node.Chain.FindReceipt(id, cancellation));
         return receipt is null ? Problem.Missing($"there is no receipt: {whyNot}") : TypedResults.Ok(receipt);
     }
 

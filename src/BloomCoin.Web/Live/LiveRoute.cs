@@ -22,7 +22,7 @@ internal static class LiveRoute
     public static void MapLive(this IEndpointRouteBuilder application)
     {
         var live = application.MapGroup(Path);
-        live.WithMetadata(ApiRate.Limited).DisableRequestTimeout().ExcludeFromDescription().ForCustomers();
+        live.WithMetadata(ApiRate.Limited).DisableRequestTimeout().ExcludeFromDescription().ForCustomers().AsShort();
         live.AddEndpointFilter(SyncLag.Filter);
         live.MapGet("", Get);
         live.MapGet("/{address}", GetAddress);

@@ -1,0 +1,90 @@
+using BloomCoin.Client.Reading;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace BloomCoin.Web.Api;
+
+/// <summary>
+/// Runs each request that reads as a long read of the <see cref="ReadLimiter"/>, unless its route is declared short. A request reads if it
+/// is a GET, or needs no more than the right to read.
+/// </summary>
+internal sealed class ReadGate(ReadLimiter limiter, NodeProblems problems) : IMiddleware
+{
+    public Task InvokeAsync(HttpContext context, RequestDelegate next) =>
+        context.GetEndpoint() is RouteEndpoint route && route.Metadata.GetMetadata<RouteCost>() is var cost && cost != RouteCost.Short
+        && (HttpMethods.IsGet(context.Request.Method) || RightRequirement.Of(context).Right == Right.Read)
+            ? Read(context, next, new Caller(context) { IsPaying = cost == RouteCost.Payment })
+            : next(context);
+
+    /// <summary>Admits the replay of a stream. The stream has begun, so the replay waits instead of being refused.</summary>
+    public async Task<LongRead> AdmitReplay(HttpContext context, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            if (await limiter.Admit(new Caller(context), context.Abort, cancellation) is { } read) return read;
+        }
+    }
+
+    /// <summary>Runs the long part of a short route whose answer a payment needs.</summary>
+    /// <exception cref="LimitExceededException">The read was refused.</exception>
+    public async Task<T> ReadForPayment<T>(HttpContext context, Func<Task<T>> work)
+    {
+        using var read = await limiter.Admit(new Caller(context) { IsPaying = true }, abort: null, context.RequestAborted)
+            ?? throw new LimitExceededException(ReadLimiter.Refusal);
+        await read.Run(context.RequestAborted);
+        return await work();
+    }
+
+    private async Task Read(HttpContext context, RequestDelegate next, Caller caller)
+    {
+        using var read = await limiter.Admit(caller, context.Abort, context.RequestAborted);
+        if (read is null)
+        {
+            await problems.RefuseBusy(context, ReadLimiter.Refusal);
+            return;
+        }
+
+        await read.Run(context.RequestAborted);
+        var server = context.Features.GetRequiredFeature<IHttpResponseBodyFeature>();
+        await using var answer = new BufferedAnswer(context, server, read);
+        context.Features.Set<IHttpResponseBodyFeature>(answer);
+        try
+        {
+            await next(context);
+            await answer.Send();
+        }
+        finally
+        {
+            context.Features.Set(server);
+        }
+    }
+
+    /// <summary>Each token counts for itself, so that an indexer and a till on one machine do not share a queue.</summary>
+    private sealed record Caller(CallerAccount Account, string? Token)
+    {
+        public Caller(HttpContext context)
+            : this(CallerAccount.Of(context), context.User.Identity?.Name)
+        {
+        }
+
+        public bool IsPaying { get; init; }
+    }
+}
+
+/// <summary>The metadata by which a route differs from an ordinary long read.</summary>
+internal sealed class RouteCost
+{
+    public static readonly RouteCost Short = new(), Payment = new();
+}
+
+/// <summary>Lets routes declare their cost.</summary>
+public static class RouteCosts
+{
+    extension<TRoute>(TRoute route) where TRoute : IEndpointConventionBuilder
+    {
+        /// <summary>Exempts a route that reads little, or that only waits, or that has a limit of its own.</summary>
+        public TRoute AsShort() => route.WithMetadata(RouteCost.Short);
+
+        /// <summary>Declares a long read that a payment needs. It does not wait behind the same caller's other long reads.</summary>
+        internal TRoute ForPayments() => route.WithMetadata(RouteCost.Payment);
+    }
+}
