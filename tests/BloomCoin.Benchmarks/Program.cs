@@ -5,6 +5,7 @@ using BloomCoin.Benchmarks.Comparison;
 using BloomCoin.Benchmarks.Overload;
 using BloomCoin.Benchmarks.Payments;
 using BloomCoin.Benchmarks.Phases;
+using BloomCoin.Benchmarks.Readers;
 using BloomCoin.Benchmarks.Rules;
 using BloomCoin.Benchmarks.Scale;
 using BloomCoin.Benchmarks.Serving;
@@ -80,6 +81,7 @@ Benchmark[] benchmarks =
     new("latency", LatencyBenchmark.Run, Smoke.WithPostgreSql) { Aliases = ["finality", "lasting"] },
     new("neo", () => NeoBenchmark.Run(neo!)) { Lack = NeoBenchmark.FindLack(neo) },
     new("overload", OverloadBenchmark.Run, Smoke.WithPostgreSql),
+    new("readers", ReadersBenchmark.Run, Smoke.WithPostgreSql),
     new("burst", () => ThroughputBenchmark.RunBurst(Environment.GetEnvironmentVariable("BLOOM_BENCH_SEALERS")), Smoke.Alone),
     new("busy", BusyBenchmark.Run),
     new("payments", () => ThroughputBenchmark.RunStores(Environment.GetEnvironmentVariable("BLOOM_BENCH_STORE")), Smoke.WithPostgreSql),

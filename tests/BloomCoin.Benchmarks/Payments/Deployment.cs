@@ -81,9 +81,9 @@ internal sealed class Deployment : IAsyncDisposable
     });
 
     /// <summary>Starts a node without a key that dials the sealers, and waits until it has the final blocks.</summary>
-    public async Task<NodeUnderTest> AddReader()
+    public async Task<NodeUnderTest> AddReader(string[]? settings = null, string[]? program = null)
     {
-        var reader = await Add("reader", [Untrusting, .. NodeUnderTest.ConnectTo(Nodes)]);
+        var reader = await Add("reader", [Untrusting, .. settings ?? [], .. NodeUnderTest.ConnectTo(Nodes)], program: program);
         var height = await ReadFinalHeight(Entries[0]);
         await Eventually.True($"block {height} is final on the reader", async () => await ReadFinalHeight(reader) >= height);
         Nodes = [.. Nodes, reader];
@@ -166,13 +166,14 @@ internal sealed class Deployment : IAsyncDisposable
         return sealers;
     }
 
-    private async Task<NodeUnderTest> Add(string name, string[] settings, PrivateKey? key = null)
+    private async Task<NodeUnderTest> Add(string name, string[] settings, PrivateKey? key = null, string[]? program = null)
     {
         var data = Path.Combine(_folder.FullName, $"{Guid.NewGuid()}");
         if (key is not null) KeyFile.Create($"{data}.key", key);
         if (key is not null && _agents is not null) await _agents.Add($"{data}.key");
         string[] mining = key is null ? [] : ["--Bloom:Mining:Enabled=true", $"--Bloom:Mining:KeyFile={data}.key"];
         var node = await NodeUnderTest.Ready(
+            program ?? NodeUnderTest.Program,
             [$"--Bloom:Network={NetworkFile}", $"--Bloom:Http:Token={Token}", $"--Bloom:DataDirectory={data}", .. mining, .. settings]);
         _processes = _processes.Add((name, node));
         return node;

@@ -173,7 +173,7 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
         await MeasureRows(WarmUp);
         await During("a sealer is paused for a minute", seconds: 90, () => network.Nodes[^1].Pause(Sizes.Seconds(60)));
         await During("a link is cut every 3 s", seconds: 40, CutLinks);
-        await During("a new node joins", seconds: 60, network.AddReader);
+        await During("a new node joins", seconds: 60, () => network.AddReader());
         await new PaymentLoad(network, [.. network.Payers.Pay(100)], together: 1).Run(connections: 1);
 
         Task During(string title, int seconds, Func<Task> fault) => MeasureRow(Steady with { Title = title, Count = 500 * seconds }, fault);
