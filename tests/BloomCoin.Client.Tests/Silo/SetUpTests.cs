@@ -10,7 +10,7 @@ namespace BloomCoin.Client.Tests.Silo;
 [Collection(TestSilo.Alone), Trait("Needs", "Time"), NeedsLinux("TLS with keys in PEM files, and the builds of releases")]
 public sealed class SetUpTests : IAsyncDisposable
 {
-    /// <summary>The releases with which each <see cref="SetUp"/> works: 5 stands for 0.5.0, and so on. 9 includes 0.10.0.</summary>
+    /// <summary>The releases with which each <see cref="SetUp"/> works: 5 stands for 0.5.0, and so on. 9 includes later ones.</summary>
     /// <remarks>
     /// The application's own client has no clustering (bare), the node's port (local), the node's port and id (node), a provider that finds
     /// the node (finds), another cluster (other), or another node with the same id (twin). With +, it is added after ours.
@@ -44,7 +44,7 @@ public sealed class SetUpTests : IAsyncDisposable
     }
 
     [Theory, InlineData('5', "0.5.0"), InlineData('6', "0.6.0"), InlineData('7', "0.7.0"), InlineData('8', "0.8.0")]
-    [InlineData('9', "0.9.0"), InlineData('9', "0.10.0"), Trait("Needs", "Releases")]
+    [InlineData('9', "0.9.0"), InlineData('9', "0.10.0"), InlineData('9', "0.11.0"), Trait("Needs", "Releases")]
     public async Task The_table_is_true_of_a_release(char release, string version)
     {
         var cells = (await StartClusters()).ToLookup(cell => cell.Releases.Contains(release), cell => cell.SetUp);
