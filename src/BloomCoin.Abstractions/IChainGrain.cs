@@ -123,7 +123,7 @@ public sealed record ChainEnd(
     [Id(16)]
     internal bool MayLackBlocks { get; init; }
 
-    /// <summary>The sealers that neither vote nor are connected to this sealer's node; null if that is not known.</summary>
+    /// <summary>The sealers that neither vote nor are connected to this sealer's node; null if it judges no absences.</summary>
     [Id(17)]
     internal Hash256[]? Absent { get => _addedAbsent.Value; set => _addedAbsent = new(value); }
 }

@@ -11,12 +11,6 @@ namespace BloomCoin.Chain.Rules;
 /// <param name="genesisHash">The hash of its genesis block.</param>
 public sealed class SealedRules(NetworkDefinition network, Hash256 genesisHash) : IRuleSet
 {
-    /// <summary>The longest time that a miner leaves to each sealer with a higher priority.</summary>
-    private static readonly TimeSpan LongestCourtesy = TimeSpan.FromSeconds(1);
-
-    /// <summary>The rounds of turns within which a sealer that has lost its turn is offered one.</summary>
-    private const int RoundsPerOffer = 4;
-
     private volatile NetworkDefinition _network = network;
 
     /// <summary>The current definition of the network.</summary>
@@ -88,58 +82,13 @@ public sealed class SealedRules(NetworkDefinition network, Hash256 genesisHash) 
     }
 
     /// <summary>Returns how long a miner waits with its block after a bloom, so that sealers with a higher priority come first.</summary>
-    /// <remarks>
-    /// This is a policy and not a rule (spec/networks 2.9). Without it, the oscillators of miners that share their phases bloom together, and all of them
-    /// seal. Sealers without a block among the last 2n are probably down, and waiting for them would slow every block. The sealers of a new
-    /// network count as if they had sealed in the order of their keys just before block 1, and later ones just before their first height.
-    /// </remarks>
+    /// <remarks>This is a policy and not a rule (spec/networks 2.9). It is the wait of a miner that knows nothing of other nodes.</remarks>
     /// <param name="sealer">The miner's own key.</param>
     /// <param name="height">The height of the next block.</param>
     /// <param name="before">The sealers of the blocks before it.</param>
     /// <returns>The time; null if the key may not seal this block.</returns>
-    public TimeSpan? WaitAfterBloom(Hash256 sealer, int height, SealerHistory before) => WaitAfterBloom(sealer, height, before, []);
-
-    /// <summary>Returns how long a miner leaves to each sealer whose turn comes first.</summary>
-    internal static TimeSpan GetCourtesy(NetworkDefinition network) =>
-        TimeSpan.FromSeconds(network.MinBlockTimeMs is null ? network.BlockTime : NetworkDefinition.MinBlockTime) / 5 is var courtesy
-            && courtesy < LongestCourtesy ? courtesy : LongestCourtesy;
-
-    /// <summary>Returns the wait of a miner that knows which sealers are there.</summary>
-    /// <remarks>
-    /// The sealers that are not absent stand in one line: by their <see cref="Turn"/>, and then the oldest first. A miner that does not
-    /// know who is absent cannot count on an offer, so it acts as if it had kept its turn.
-    /// </remarks>
-    /// <param name="sealer">The miner's own key.</param>
-    /// <param name="height">The height of the next block.</param>
-    /// <param name="before">The sealers of the blocks before it.</param>
-    /// <param name="connected">The sealers that are connected to the miner's node.</param>
-    /// <param name="absent">The sealers that neither vote nor are connected; null if that is not known.</param>
-    internal TimeSpan? WaitAfterBloom(Hash256 sealer, int height, SealerHistory before, Hash256[] connected, Hash256[]? absent = null)
-    {
-        var sealers = Network.SealersAt(height);
-        if (!sealers.Contains(sealer) || !MaySeal(sealer)) return null;
-        var (own, age) = (TurnOf(sealer, height, before), AgeOf(sealer, height, before));
-        if (absent is null && own == Turn.Lost) own = Turn.Kept;
-        return GetCourtesy(Network) * sealers.Count(other => other != sealer && absent?.Contains(other) != true && ComesFirst(other));
-
-        bool MaySeal(Hash256 key) => before.BlocksSince(key) >= OthersBetween(sealers.Count);
-
-        bool ComesFirst(Hash256 other) => TurnOf(other, height, before) switch
-        {
-            Turn.Offered when absent is null && !connected.Contains(other) => false,
-            var turn when turn != own => turn > own && MaySeal(other),
-            _ => AgeOf(other, height, before) is var older && (older > age || (older == age && other < sealer)),
-        };
-    }
-
-    /// <summary>Returns the standing of a sealer in the line for a height.</summary>
-    internal Turn TurnOf(Hash256 sealer, int height, SealerHistory before)
-    {
-        var sealers = Network.SealersAt(height);
-        return AgeOf(sealer, height, before) < 2 * sealers.Count ? Turn.Kept
-            : height % (RoundsPerOffer * sealers.Count) == RoundsPerOffer * sealers.Count(other => other < sealer) ? Turn.Offered
-            : Turn.Lost;
-    }
+    public TimeSpan? WaitAfterBloom(Hash256 sealer, int height, SealerHistory before) =>
+        new SealingOrder(Network, height, before).GetWait(sealer, Presence.Racing());
 
     /// <summary>
     /// Returns how many blocks of other sealers must lie between two blocks of one: s - 1 with s = floor(n / 2) + 1. So any s consecutive blocks have s
@@ -147,15 +96,6 @@ public sealed class SealedRules(NetworkDefinition network, Hash256 genesisHash) 
     /// </summary>
     /// <param name="sealers">n: the number of sealers.</param>
     public static int OthersBetween(int sealers) => sealers / 2;
-
-    /// <summary>Returns the blocks since a sealer's last one, which a sealer without any has sealed just before it joined.</summary>
-    private long AgeOf(Hash256 sealer, int height, SealerHistory before)
-    {
-        var joined = Network.Changes
-            .LastOrDefault(entry => entry.Height <= height && !Network.SealersAt(entry.Height - 1).Contains(sealer));
-        var (since, member) = (before.BlocksSince(sealer), (long)height - (joined?.Height ?? 1));
-        return since < member ? since : member + Network.SealersAt(height).Count(other => sealer < other);
-    }
 
     private static RuleViolation? CheckCertificate(Certificate certificate) =>
         certificate is { Rounds: Constants.RequiredRounds, OscillatorCount: Constants.Oscillators } ? null : RuleViolation.Of(Fault.CertificateShape,

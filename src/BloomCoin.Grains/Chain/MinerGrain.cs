@@ -83,7 +83,7 @@ internal sealed class MinerGrain(
     {
         var rules = parameters.Rules as SealedRules ?? throw new InvalidOperationException($"{parameters.Name} cannot be mined");
         return new MinerLoop(
-            Name, settings, new MinerCalls(GrainFactory, time), end => new BlockTemplate(end, rules, key), metrics.Of(Name), time, log)
+            Name, settings, new MinerCalls(GrainFactory, time), rules, key, metrics.Of(Name), time, log)
         {
             FirstAttempt = random.Next(MiningRun.MaxFirst),
         };

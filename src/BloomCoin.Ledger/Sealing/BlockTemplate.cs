@@ -17,7 +17,8 @@ namespace BloomCoin.Ledger.Sealing;
 /// <param name="Parent">The end of the chain that the block extends.</param>
 /// <param name="Rules">The rules of the network.</param>
 /// <param name="Key">The sealer's key, which receives the reward and the fees.</param>
-internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, PrivateKey Key)
+/// <param name="WasOffered">Whether the sealer was offered its lost turn, and has not got it back.</param>
+internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, PrivateKey Key, bool WasOffered = false)
 {
     /// <summary>The largest transaction list in bytes: about 40 000 payments. The rules allow 32 MiB, but a node keeps 16 to store them again after a failover.</summary>
     public const int MaxTransactionBytes = 8 << 20;
@@ -36,10 +37,9 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
     public int Capacity => CapacityOf(_network);
 
     /// <summary>How long the sealer leaves to those whose turn comes first; null if it may not seal this block.</summary>
-    public TimeSpan? Wait { get; } =
-        Rules.WaitAfterBloom(Key.Address, Parent.Tip.Height + 1, new SealerHistory(Parent.Sealers), Parent.Connected ?? [], Parent.Absent);
+    public TimeSpan? Wait { get; } = OrderAfter(Parent, Rules).GetWait(Key.Address, PresenceAt(Parent, WasOffered));
 
-    public Turn Turn => Rules.TurnOf(Key.Address, Height, new SealerHistory(Parent.Sealers));
+    public Turn Turn => OrderAfter(Parent, Rules).TurnOf(Key.Address);
 
     public bool HasFastBlocks => _network.MinBlockTimeMs is not null;
 
@@ -50,6 +50,10 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
 
     /// <inheritdoc cref="Capacity"/>
     public static int CapacityOf(NetworkDefinition network) => (int)Math.Min(MaxTransactionBytes, (long)network.BlockTime * BytesPerSecond);
+
+    /// <summary>Returns whether the sealer would skip the same absent sealers with newer knowledge.</summary>
+    public bool HasSameAbsences(ChainEnd end, bool wasOffered) =>
+        PresenceAt(Parent, WasOffered).Absent.AsSpan().SequenceEqual(PresenceAt(end, wasOffered).Absent);
 
     /// <summary>Whether this is still the next block: the chain has the same tip, and the same keys may seal.</summary>
     public bool IsNext(ChainTip tip) => tip.Hash == Parent.Tip.Hash && ReferenceEquals(Rules.Network, _network);
@@ -95,6 +99,13 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
         var certificate = Certificate.Create((uint)bloom.Start, bloom.R, bloom.Psi, rounded);
         return Key.Seal(Block.Create(header, certificate, transactions), Rules.GenesisHash);
     }
+
+    private static SealingOrder OrderAfter(ChainEnd end, SealedRules rules) =>
+        new(rules.Network, end.Tip.Height + 1, new SealerHistory(end.Sealers));
+
+    /// <remarks>A sealer whose offer has passed races too, because a liar can seal early at each offer.</remarks>
+    private static Presence PresenceAt(ChainEnd end, bool wasOffered) =>
+        end.Absent is { } absent && !wasOffered ? Presence.Judged(absent) : Presence.Racing(end.Connected ?? []);
 
     private static Transaction Parse(ReadOnlyMemory<byte> bytes) => Transaction.TryParse(bytes, out var transaction, out var violation)
         ? transaction

@@ -16,12 +16,13 @@ namespace BloomCoin.Ledger.Sealing;
 /// <param name="name">The miner's name.</param>
 /// <param name="settings">The settings of all miners.</param>
 /// <param name="host">The chain, the mempool and the phases of the node.</param>
-/// <param name="template">Creates the next block above the end of the chain.</param>
+/// <param name="rules">The rules of the network.</param>
+/// <param name="key">The sealer's key.</param>
 /// <param name="figures">The miner's counters.</param>
 /// <param name="time">The clock.</param>
 /// <param name="log">The log.</param>
 internal sealed class MinerLoop(
-    string name, MinerSettings settings, IMinerHost host, Func<ChainEnd, BlockTemplate> template, MinerFigures figures, TimeProvider time,
+    string name, MinerSettings settings, IMinerHost host, SealedRules rules, PrivateKey key, MinerFigures figures, TimeProvider time,
     ILogger log)
 {
     /// <summary>The pause after a failure of the chain or of the signer.</summary>
@@ -53,7 +54,7 @@ internal sealed class MinerLoop(
 
     private long _blocks;
 
-    /// <summary>Whether the sealer was offered its lost turn, and has not got it back. A liar can seal early at each offer.</summary>
+    /// <inheritdoc cref="BlockTemplate.WasOffered"/>
     private bool _wasOffered;
 
     /// <summary>
@@ -115,11 +116,11 @@ internal sealed class MinerLoop(
     private async Task<TimeSpan> Tick()
     {
         var work = await _news.Read();
-        if (_wasOffered) work = work with { End = work.End with { Absent = null } };   // it races, like a sealer that expects no offer
+        var wasOffered = _wasOffered;   // before this height
         if (_search.Run is not { } run || _isSealed || !run.Template.IsNext(work.End.Tip)) run = Begin(work);
 
         var (demand, hadBloom) = (_selected with { HasPayments = work.HasPayments }, run.IsBloomed);
-        FollowAbsences(run, work.End, demand);
+        FollowAbsences(run, work.End, demand, wasOffered);
         var plan = Plan(run, work.End, demand);
         if (SealPlanner.UntilSearch(run.Template.Rules.Network, work.End, _timer!.Read(work.End)) is { Ticks: > 0 } early)
             return TimerDelay.RoundUp(early);
@@ -139,7 +140,7 @@ internal sealed class MinerLoop(
     /// <remarks>A rival of the tip keeps the oscillators and the timer, because no rule ties a bloom to a parent.</remarks>
     private MiningRun Begin(MiningWork work)
     {
-        var (next, tip) = (template(work.End), work.End.Tip);
+        var (next, tip) = (new BlockTemplate(work.End, rules, key, _wasOffered), work.End.Tip);
         if (_search.Run is { Template.Parent.Tip: var former } && former.Height == tip.Height && former.Hash != tip.Hash)
         {
             _search.Run.Template = next;
@@ -160,10 +161,10 @@ internal sealed class MinerLoop(
     /// A wait that has begun starts again, or all sealers whose new wait is already over would seal together. It does so only if it then
     /// ends sooner, so that a liar that keeps reconnecting delays nothing.
     /// </remarks>
-    private void FollowAbsences(MiningRun run, ChainEnd end, Demand demand)
+    private void FollowAbsences(MiningRun run, ChainEnd end, Demand demand, bool wasOffered)
     {
-        if (run.Template.Parent.Absent.AsSpan().SequenceEqual(end.Absent)) return;
-        var (next, waited) = (template(end), _timer!.Read(end).SinceReady);
+        if (run.Template.HasSameAbsences(end, wasOffered)) return;
+        var (next, waited) = (new BlockTemplate(end, rules, key, wasOffered), _timer!.Read(end).SinceReady);
         if (waited > TimeSpan.Zero && (run.Template.Wait - next.Wait) * SealPlanner.CountWaits(demand) <= waited) return;
         run.Template = next;
         _timer.RestartWait();

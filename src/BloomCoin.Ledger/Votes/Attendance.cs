@@ -9,8 +9,9 @@ namespace BloomCoin.Ledger.Votes;
 /// connected to each other. Thread-safe.
 /// </remarks>
 /// <param name="own">The key of this node; null if it has none.</param>
+/// <param name="turnout">The record of the votes.</param>
 /// <param name="time">The clock.</param>
-internal sealed class Attendance(Hash256? own, TimeProvider time)
+internal sealed class Attendance(Hash256? own, Turnout turnout, TimeProvider time)
 {
     /// <summary>The time that two running sealers get to find each other, before the status names the missing connection.</summary>
     public static readonly TimeSpan TimeToConnect = TimeSpan.FromMinutes(5);
@@ -29,15 +30,14 @@ internal sealed class Attendance(Hash256? own, TimeProvider time)
     /// </summary>
     public Hash256[]? Absent => _absent;
 
-    /// <summary>Notes verified votes.</summary>
-    public void Add(VoteSet votes)
+    /// <summary>Notes when sealers have voted at a new height without a connection to this node.</summary>
+    public void NoteVoters(List<Hash256> voters)
     {
         using var locked = _lock.EnterScope();
-        foreach (var key in votes.Keys)
+        foreach (var key in voters)
         {
-            if (!_others.TryGetValue(key, out var signs) || votes.Ballot.Height <= signs.Height) continue;
-            signs.Height = votes.Ballot.Height;
-            if (!signs.IsConnected) signs.Relayed = (signs.Relayed?.First ?? time.GetTimestamp(), time.GetTimestamp());
+            if (_others.TryGetValue(key, out var signs) && !signs.IsConnected)
+                signs.Relayed = (signs.Relayed?.First ?? time.GetTimestamp(), time.GetTimestamp());
         }
     }
 
@@ -53,7 +53,7 @@ internal sealed class Attendance(Hash256? own, TimeProvider time)
         }
 
         if (_followed != (list.Hash, news.Nodes)) FollowConnections(list, news, finalHeight);
-        Hash256[] absent = [.. _others.Where(one => one.Value.IsAbsent(finalHeight)).Select(one => one.Key)];
+        Hash256[] absent = [.. _others.Keys.Where(other => IsAbsent(other, finalHeight))];
         foreach (var other in absent) _others[other].Relayed = null;
         _absent = absent.Length > list.MayFail ? null : _absent?.SequenceEqual(absent) == true ? _absent : absent;
     }
@@ -70,32 +70,36 @@ internal sealed class Attendance(Hash256? own, TimeProvider time)
     {
         _followed = (list.Hash, news.Nodes);
         _others = list.Sealers.Where(key => key != own)
-            .ToDictionary(key => key, key => _others.GetValueOrDefault(key) ?? new Signs { Height = finalHeight });
+            .ToDictionary(key => key, key => _others.GetValueOrDefault(key) ?? new Signs { Since = finalHeight });
         var names = news.Nodes.Select(node => node.Name).ToHashSet(StringComparer.Ordinal);
         foreach (var (key, signs) in _others)
         {
             var isConnected = names.Contains(key.ToString());
 
             // An idle chain has no later blocks that would show the loss.
-            if (signs.IsConnected && !isConnected) signs.LostAt = signs.Height;
+            if (signs.IsConnected && !isConnected) signs.LostAt = HeightOf(key);
             if (isConnected) signs.Relayed = null;
             signs.IsConnected = isConnected;
         }
     }
 
+    private bool IsAbsent(Hash256 sealer, int finalHeight) => _others[sealer] is { IsConnected: false } signs
+        && HeightOf(sealer) is var height && (height == signs.LostAt || height <= finalHeight - RecentBlocks);
+
+    /// <summary>Returns the height of a sealer's highest vote. A sealer that is new to this node has missed nothing yet.</summary>
+    private int HeightOf(Hash256 sealer) => Math.Max(turnout.HeightOf(sealer), _others[sealer].Since);
+
     private sealed class Signs
     {
         public bool IsConnected { get; set; }
 
-        /// <summary>The height of the sealer's highest vote. A sealer that is new to this node has missed nothing yet.</summary>
-        public int Height { get; set; }
+        /// <summary>The final height when this node learned of the sealer.</summary>
+        public int Since { get; init; }
 
-        /// <summary>The value of <see cref="Height"/> when the last connection ended; null if none has.</summary>
+        /// <summary>The height of the sealer's highest vote when the last connection ended; null if none has.</summary>
         public int? LostAt { get; set; }
 
         /// <summary>The timestamps of the first and the last vote since the sealer was last connected or absent.</summary>
         public (long First, long Last)? Relayed { get; set; }
-
-        public bool IsAbsent(int finalHeight) => !IsConnected && (Height == LostAt || Height <= finalHeight - RecentBlocks);
     }
 }

@@ -59,7 +59,7 @@ internal sealed class ChainVotes : IFinality
         _fence = new VoteFence(chain, store, Voter);
         Branches = new BranchJudge(chain, store, parameters, Voter, Amendments, Evidence);
         Recovery = new SealerRecovery(Key, Voter, time);
-        Gate = new SealGate(this, Key, Voter, Recovery, parameters, time) { Signer = key?.Signer };
+        Gate = new SealGate(this, Key, Voter, Recovery, Turnout, parameters, time) { Signer = key?.Signer };
     }
 
     /// <summary>The rules. Its state and its counting of votes may be used on any thread.</summary>
@@ -120,8 +120,7 @@ internal sealed class ChainVotes : IFinality
     /// <summary>Shows new votes to those that only watch them. Thread-safe.</summary>
     public void Observe(VoteSet votes)
     {
-        Turnout.Add(votes);
-        Gate.Attendance.Add(votes);
+        Gate.Attendance.NoteVoters(Turnout.Add(votes));
         Splits.Add(votes.Ballot);
     }
 

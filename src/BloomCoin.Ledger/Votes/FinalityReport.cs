@@ -98,7 +98,7 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
                 + $"{planned.Height} in this node's file. Remove the entry, or take the file of another node (bloom network export)";
         }
 
-        var absent = lists.SelectMany(list => FindAbsent(turnout, list)).Distinct().ToList();
+        var absent = lists.SelectMany(list => FindWithoutVote(turnout, list)).Distinct().ToList();
         var start = $"No block has become final since height {state.Final.Height}, although the tip is at {tip.Height}: "
             + $"{current.Quorum} of {current.Sealers.Count} sealers must vote. ";
         return start + (absent.Count > 0
@@ -147,10 +147,10 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
 
         if (InCharge(tip.Height) is not { Count: > 1 } lists) return null;
 
-        var lacking = lists.SkipLast(1).FirstOrDefault(list => FindAbsent(turnout, list).Count > list.MayFail);
+        var lacking = lists.SkipLast(1).FirstOrDefault(list => FindWithoutVote(turnout, list).Count > list.MayFail);
         return lacking is null ? null
             : $"The handover to the new sealers cannot succeed: it needs {lacking.Quorum} of the {lacking.Sealers.Count} former sealers, "
-                + $"and there is no vote of {Name(FindAbsent(turnout, lacking))}. They must run with the new definition. If they are lost: "
+                + $"and there is no vote of {Name(FindWithoutVote(turnout, lacking))}. They must run with the new definition. If they are lost: "
                 + WriteParent;
     }
 
@@ -216,8 +216,8 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
                 + $"bloom resume, which {Risk} unreachable nodes");
     }
 
-    private IReadOnlyList<Hash256> FindAbsent(Turnout turnout, SealerList list) =>
-        turnout.FindAbsent(list, Math.Max(state.Final.Height + 1, tip.Height - 1 - Round.CountLiars(list)));
+    private IReadOnlyList<Hash256> FindWithoutVote(Turnout turnout, SealerList list) =>
+        turnout.FindWithoutVote(list, Math.Max(state.Final.Height + 1, tip.Height - 1 - Round.CountLiars(list)));
 
     private string Name(IReadOnlyList<Hash256> keys, int most = MostNamed) =>
         string.Join(", ", keys.Take(most).Select(key => Stall.Short(key) + (key == own ? " (this node)" : "")))

@@ -13,10 +13,11 @@ namespace BloomCoin.Ledger.Votes;
 /// <param name="key">The key with which the chain's writer votes; null if it has none.</param>
 /// <param name="voter">The rules of finality.</param>
 /// <param name="recovery">Whether the store may use that key.</param>
+/// <param name="turnout">The record of the votes.</param>
 /// <param name="parameters">The network, whose definition can change.</param>
 /// <param name="time">The clock.</param>
 internal sealed class SealGate(
-    IFinality finality, Hash256? key, Voter voter, SealerRecovery recovery, ChainParameters parameters, TimeProvider time)
+    IFinality finality, Hash256? key, Voter voter, SealerRecovery recovery, Turnout turnout, ChainParameters parameters, TimeProvider time)
 {
     /// <summary>The longest wait for one block with a quorum. After restores, no node may have that block any more.</summary>
     public static readonly TimeSpan LongestCatchUp = TimeSpan.FromSeconds(10);
@@ -35,7 +36,7 @@ internal sealed class SealGate(
     /// <summary>That block, and since when the node has lacked it.</summary>
     private (BlockId? Block, long Since) _lacking;
 
-    public Attendance Attendance { get; } = new(key, time);
+    public Attendance Attendance { get; } = new(key, turnout, time);
 
     /// <summary>The external signer of the key; null if there is none.</summary>
     public ExternalSigner? Signer { get; init; }

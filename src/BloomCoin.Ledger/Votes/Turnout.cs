@@ -3,7 +3,7 @@ using BloomCoin.Chain.Finality;
 
 namespace BloomCoin.Ledger.Votes;
 
-/// <summary>Remembers the last vote of each sealer, to name those that do not vote. Thread-safe.</summary>
+/// <summary>The record of each sealer's last vote. The status and <see cref="Attendance"/> judge by it. Thread-safe.</summary>
 /// <param name="blocksPerSecond">The most blocks in a second. A short delay of a sealer is no silence.</param>
 internal sealed class Turnout(int blocksPerSecond = 1)
 {
@@ -25,11 +25,20 @@ internal sealed class Turnout(int blocksPerSecond = 1)
     /// <summary>The sealers at the last call of <see cref="FindSilent"/>; null before the first call.</summary>
     private SealerList? _judged;
 
-    public void Add(VoteSet votes)
+    /// <summary>Records verified votes. Returns the sealers whose highest vote they are.</summary>
+    public List<Hash256> Add(VoteSet votes)
     {
         using var locked = _lock.EnterScope();
         if (votes.Ballot.Kind == VoteKind.Prepare) _highestPrepare = Math.Max(_highestPrepare, votes.Ballot.Height);
-        foreach (var key in votes.Keys) _last[key] = (Math.Max(_last.GetValueOrDefault(key).Height, votes.Ballot.Height), _finals);
+        List<Hash256> advanced = [.. votes.Keys.Where(key => HeightOf(key) < votes.Ballot.Height)];
+        Record(votes);
+        return advanced;
+    }
+
+    /// <summary>Returns the height of a sealer's highest vote; 0 if there is none.</summary>
+    public int HeightOf(Hash256 sealer)
+    {
+        lock (_lock) return _last.GetValueOrDefault(sealer).Height;
     }
 
     /// <summary>Counts a new final block.</summary>
@@ -37,7 +46,7 @@ internal sealed class Turnout(int blocksPerSecond = 1)
     {
         using var locked = _lock.EnterScope();
         if (_highestPrepare >= commits.Ballot.Height) _finals++;
-        foreach (var key in commits.Keys) _last[key] = (Math.Max(_last.GetValueOrDefault(key).Height, commits.Ballot.Height), _finals);
+        Record(commits);
     }
 
     /// <summary>
@@ -58,11 +67,16 @@ internal sealed class Turnout(int blocksPerSecond = 1)
 
     /// <summary>Returns the sealers that have voted within one round of turns. After a start only the stored commits show them.</summary>
     public Hash256[] FindVoters(SealerList list, FinalityState state) =>
-        [.. list.Sealers.Except(FindAbsent(list, Math.Max(1, state.Final.Height - list.Sealers.Count)).Except(state.Commits?.Keys ?? []))];
+    [
+        .. list.Sealers.Where(key =>
+            HeightOf(key) >= Math.Max(1, state.Final.Height - list.Sealers.Count) || state.Commits?.Keys.Contains(key) == true),
+    ];
 
     /// <summary>Returns the sealers without a vote at or above a height.</summary>
-    public IReadOnlyList<Hash256> FindAbsent(SealerList list, int height)
+    public IReadOnlyList<Hash256> FindWithoutVote(SealerList list, int height) => [.. list.Sealers.Where(key => HeightOf(key) < height)];
+
+    private void Record(VoteSet votes)
     {
-        lock (_lock) return [.. list.Sealers.Where(key => _last.GetValueOrDefault(key).Height < height)];
+        foreach (var key in votes.Keys) _last[key] = (Math.Max(HeightOf(key), votes.Ballot.Height), _finals);
     }
 }

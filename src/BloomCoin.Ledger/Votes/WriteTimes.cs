@@ -18,7 +18,7 @@ internal sealed class WriteTimes(ChainParameters parameters, TimeProvider time)
 
     private volatile SlowWrites? _slow;
 
-    private TimeSpan Limit => SealedRules.GetCourtesy(parameters.Definition!) / WritesPerTurn;
+    private TimeSpan Limit => SealingOrder.GetDelayPerSealer(parameters.Definition!) / WritesPerTurn;
 
     /// <summary>Makes a write, and notes how long it has taken. One call at a time.</summary>
     public async Task<T> Measure<T>(Func<Task<T>> write)

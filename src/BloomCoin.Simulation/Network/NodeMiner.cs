@@ -29,7 +29,7 @@ internal sealed class NodeMiner(SimulatedNode node, NetworkContext network, Priv
         _stopping = new CancellationTokenSource();
         var settings = new MinerSettings(key, KuramotoProfile.Standard, RoundsPerSecond: 100, network.Settings.GossipInterval);
         _loop = new MinerLoop(
-            "miner:0", settings, this, end => new BlockTemplate(end, network.Rules, key), Figures, network.Time, network.Log)
+            "miner:0", settings, this, network.Rules, key, Figures, network.Time, network.Log)
         {
             FirstAttempt = network.Random.Next(MiningRun.MaxFirst),
         };

@@ -281,7 +281,7 @@ public sealed partial class MinerLoopTests
         {
             (Time, Chain) = (new FakeTimeProvider(DateTimeOffset.FromUnixTimeSeconds(network.Genesis.Header.Timestamp)), new ScriptedChain(network));
             _loop = new MinerLoop(
-                "miner:0", Settings, Chain, end => new BlockTemplate(end, (SealedRules)network.Rules, Miner.Key),
+                "miner:0", Settings, Chain, (SealedRules)network.Rules, Miner.Key,
                 Figures, Time, NullLogger.Instance)
             {
                 FirstAttempt = 0,

@@ -82,13 +82,13 @@ public sealed class SealPlannerTests
     [Theory, InlineData(true, 1), InlineData(false, 0)]   // spec/networks 2.9
     public void A_sealer_that_has_lost_its_turn_is_awaited_once_in_four_rounds_if_it_is_connected(bool isConnected, int waits)
     {
-        var (rules, keys) = (new SealedRules(Due.Network, default), Due.Network.Sealers);
+        var keys = Due.Network.Sealers;
         var history = new SealerHistory(Enumerable.Range(0, 40).Select(height => keys[height % 2]));
         Hash256[] connected = isConnected ? [keys[1], keys[2]] : [keys[1]];
-        var heights = Enumerable.Range(100, 4 * keys.Count).ToList();
+        var orders = Enumerable.Range(100, 4 * keys.Count).Select(height => new SealingOrder(Due.Network, height, history)).ToList();
 
-        Assert.Equal(waits, heights.Sum(height => rules.WaitAfterBloom(keys[0], height, history, connected)!.Value.TotalSeconds));
-        Assert.All(heights, height => Assert.Equal(TimeSpan.Zero, rules.WaitAfterBloom(keys[2], height, history, [.. keys])));
+        Assert.Equal(waits, orders.Sum(order => order.GetWait(keys[0], Presence.Racing(connected))!.Value.TotalSeconds));
+        Assert.All(orders, order => Assert.Equal(TimeSpan.Zero, order.GetWait(keys[2], Presence.Racing([.. keys]))));
     }
 
     private sealed record Case

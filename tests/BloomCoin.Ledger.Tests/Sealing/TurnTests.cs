@@ -87,7 +87,8 @@ public sealed class TurnTests
 
         public int AgeOf(Hash256 key) => _height - _last[key];
 
-        public TimeSpan? WaitOf(Hash256 key, Hash256[] absent) => _rules.WaitAfterBloom(key, _height + 1, _history, [], absent);
+        public TimeSpan? WaitOf(Hash256 key, Hash256[] absent) =>
+            new SealingOrder(_rules.Network, _height + 1, _history).GetWait(key, Presence.Judged(absent));
 
         public void Seal(Hash256 key)
         {

@@ -123,7 +123,7 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
         while (!Parameters.Definition!.MaySeal(_key.Address)) await Task.Delay(TimeSpan.FromSeconds(1), Time);
         var rules = (SealedRules)Parameters.Rules;
         var settings = _miner with { Key = _key };
-        await new MinerLoop("its miner", settings, this, end => new BlockTemplate(end, rules, _key), new MinerFigures(), Time, _log)
+        await new MinerLoop("its miner", settings, this, rules, _key, new MinerFigures(), Time, _log)
         {
             FirstAttempt = Process.World.Random.Next(100),
         }.Run(CancellationToken.None);
