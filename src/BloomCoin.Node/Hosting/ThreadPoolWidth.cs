@@ -1,12 +1,15 @@
 namespace BloomCoin.Node.Hosting;
 
-/// <summary>Runs the process on one worker thread while that thread keeps up, and on all cores when it does not.</summary>
+/// <summary>Runs a process with one or two cores on one worker thread while that thread keeps up. Others keep a wide pool.</summary>
 /// <remarks>
 /// A payment or a vote is a chain of short work items. With several workers, .NET wakes a further thread for each item, and that thread
 /// usually finds nothing to do. The pool's own hill climbing is switched off, because it reacts only in half seconds.
 /// </remarks>
 internal sealed class ThreadPoolWidth
 {
+    /// <summary>The most cores on which a narrow pool has been measured.</summary>
+    private const int MaxCores = 2;
+
     /// <summary>The checks in a row at which work must wait before the pool widens: if no work ends between them, and otherwise.</summary>
     /// <remarks>The work for one small block and its votes takes several checks, and further workers do not shorten it.</remarks>
     private const int BlockedChecks = 2, BusyChecks = 6;
@@ -26,10 +29,10 @@ internal sealed class ThreadPoolWidth
 
     public bool IsWide { get; private set; } = true;
 
-    /// <summary>Adjusts the pool until the process ends. Returns false and does nothing if the operator has set its minimum.</summary>
+    /// <summary>Adjusts the pool until the process ends. Returns false if the pool stays wide, or the operator has set its minimum.</summary>
     public static bool Start()
     {
-        if (!SetMinimum(Wide)) return false;
+        if (!SetMinimum(Wide) || Environment.ProcessorCount > MaxCores) return false;
         new Thread(Run) { Name = "Pool width", IsBackground = true }.UnsafeStart();
         return true;
     }

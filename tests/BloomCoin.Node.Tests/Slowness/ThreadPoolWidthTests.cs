@@ -26,19 +26,22 @@ public sealed class ThreadPoolWidthTests
     }
 
     [Fact]
-    public async Task With_the_settings_of_the_node_a_blocked_worker_gets_company_for_each_of_32_cores() =>
-        Assert.Equal((0, ""), await RunChild(("DOTNET_ThreadPool_DisableStarvationDetection", "1")));
+    public async Task With_the_settings_of_the_node_a_blocked_worker_gets_company_on_two_cores() =>
+        Assert.Equal((0, ""), await RunChild(cores: 2, ("DOTNET_ThreadPool_DisableStarvationDetection", "1")));
+
+    [Theory, InlineData(3, 9), InlineData(32, 38)]
+    public async Task On_more_cores_the_pool_stays_wide(int cores, int workers) => Assert.Equal((workers, ""), await RunChild(cores));
 
     [Fact]
     public async Task An_operator_who_sets_the_minimum_keeps_it() =>
-        Assert.Equal((8, ""), await RunChild(("DOTNET_ThreadPool_ForceMinWorkerThreads", "8")));
+        Assert.Equal((5, ""), await RunChild(cores: 2, ("DOTNET_ThreadPool_ForceMinWorkerThreads", "5")));
 
-    private static async Task<(int, string)> RunChild((string, string) variable)
+    private static async Task<(int, string)> RunChild(int cores, params (string, string)[] variables)
     {
         var settings = Path.Combine(AppContext.BaseDirectory, "BloomCoin.Node.runtimeconfig.json");
         await using var child = ChildProcess.StartCommand(
             Argument, ["dotnet", "exec", "--runtimeconfig", settings, typeof(Program).Assembly.Location, Argument],
-            environment: [("DOTNET_PROCESSOR_COUNT", "32"), variable]);
+            environment: [("DOTNET_PROCESSOR_COUNT", $"{cores}"), .. variables]);
         return await child.ExitAndLines();
     }
 
