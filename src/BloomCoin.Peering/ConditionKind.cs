@@ -14,7 +14,7 @@ public enum ConditionKind
     // Tests: OutageTests.
     DatabaseUnavailable = 1,
 
-    /// <summary>The store cannot write blocks, because the disk is full, or the server is a standby.</summary>
+    /// <summary>The store cannot write blocks, because the disk is full or fails, or the server is a standby.</summary>
     /// <remarks>
     /// Free disk space (<c>df /var/lib/bloomcoin</c>), or point the host's name to the primary. The silos reconnect by themselves.
     /// </remarks>

@@ -237,6 +237,7 @@ internal sealed partial class Mempool : IDisposable
         _isJudging = true;
         while (_waiting.HasReady)
         {
+            // DrainRate limits only the batches of clients. A flood from peers would otherwise take the processor from the blocks.
             if (Backlog >= HalfBlock) await _host.WaitForSlowBlocks();
             await InBackground(JudgeNext);
         }
