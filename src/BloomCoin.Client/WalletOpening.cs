@@ -57,6 +57,7 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
                 Status = HttpStatusCode.UnprocessableEntity,
                 Outcome = verdict.Outcome.ToString(),
                 Rival = rival,
+                Cause = verdict.HasMissingInput() ? RefusalCause.MissingInput : null,
             };
         }
         catch (UnauthorizedAccessException refusal)
@@ -116,6 +117,10 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
         if (receipt is null) await ThrowIfBehind(cancellation);
         return receipt ?? throw new NodeException($"there is no receipt: {whyNot}") { Status = HttpStatusCode.NotFound };
     }
+
+    /// <remarks>A node that lacks the block is behind, so asking again is right for it too.</remarks>
+    public async Task<bool> HasVotes(int height, CancellationToken cancellation) =>
+        await Translate(node.Chain.ListBlocks(height, 1, cancellation)) is [] or [{ Confirmations.Quorum: not null }];
 
     public async Task<string?> FindTrouble(CancellationToken cancellation) =>
         (await Translate(node.Sync.GetStatus(cancellation))).WhyNotCurrent();

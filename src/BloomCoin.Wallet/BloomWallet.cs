@@ -20,9 +20,9 @@ public sealed class BloomWallet(IWalletNode node, PrivateKey key, IPaymentJourna
 
     private static readonly ActivitySource Traces = new(TraceSource);
 
-    private readonly SigningTurn _signing = new(node, key.Address);
+    private readonly Lock _lock = new();
     private Tuple<string, string>? _network;
-    private volatile bool _isJournalChecked;
+    private Task? _journalCheck;
 
     /// <summary>Creates a wallet that uses the HTTP API of a node.</summary>
     public BloomWallet(NodeApi node, PrivateKey key, IPaymentJournal journal)
@@ -40,6 +40,15 @@ public sealed class BloomWallet(IWalletNode node, PrivateKey key, IPaymentJourna
         {
             field = value;
             if (value is not null) (node as HttpWalletNode)?.SendNotesTo(value);
+        }
+    }
+
+    /// <remarks>Created on first use, because it needs <see cref="Time"/>.</remarks>
+    private SigningTurn Signing
+    {
+        get
+        {
+            lock (_lock) return field ??= new(node, key.Address, Time);
         }
     }
 
@@ -81,7 +90,8 @@ public sealed class BloomWallet(IWalletNode node, PrivateKey key, IPaymentJourna
     public async Task<PayoutEstimate> Estimate(string id, WalletOrder order, CancellationToken cancellation = default)
     {
         var unpaid = (await Open(id, order, cancellation)).Unpaid;
-        return unpaid.Count == 0 ? new([], 0, 0, 0, null) : (await ReadFunds(order, cancellation)).Estimate(unpaid);
+        if (unpaid.Count == 0) return new([], 0, 0, 0, null);
+        return (await Funds.Of(await node.GetAvailable(key.Address, cancellation), node, key, order, cancellation)).Estimate(unpaid);
     }
 
     /// <summary>
@@ -91,7 +101,8 @@ public sealed class BloomWallet(IWalletNode node, PrivateKey key, IPaymentJourna
     public async Task<PayoutPart> Sign(WalletOrder order, CancellationToken cancellation = default)
     {
         await GetGenesis(order, cancellation);
-        var steps = (await ReadFunds(order, cancellation)).Plan(order.Payees, out var refusal);
+        var coins = new CoinList(await node.GetAvailable(key.Address, cancellation), Signing.Own);
+        var steps = (await Funds.Of(coins.Unspent(), node, key, order, cancellation)).Plan(order.Payees, out var refusal);
         return refusal is null && steps is [var only]
             ? new PayoutPart(key.Sign(only.Payment.Transaction), 0, only.Payees) { Amount = only.Amount, Fee = only.Payment.Fee }
             : throw new PaymentException(
@@ -118,7 +129,7 @@ public sealed class BloomWallet(IWalletNode node, PrivateKey key, IPaymentJourna
     public IAsyncEnumerable<PaymentEventFacts> Follow(string? after = null, CancellationToken cancellation = default) =>
         node.Follow(key.Address, after, cancellation);
 
-    public void Dispose() => _signing.Dispose();
+    public void Dispose() => Signing.Dispose();
 
     private async Task<Payout> Run(string id, WalletOrder order, TimeSpan wait, bool withReceipts, CancellationToken cancellation)
     {
@@ -142,16 +153,23 @@ public sealed class BloomWallet(IWalletNode node, PrivateKey key, IPaymentJourna
     private async Task<PaymentRun> Prepare(string id, WalletOrder order, CancellationToken cancellation)
     {
         var record = await Open(id, order, cancellation);
-        if (!_isJournalChecked && OnNote is not null && journal.IsNew)
+        Task check;
+        lock (_lock) check = _journalCheck = _journalCheck is null or { IsFaulted: true } ? CheckJournal() : _journalCheck;
+        await check.WaitAsync(cancellation);
+        return new(node, key, order, record, Signing, Time, OnNote);
+    }
+
+    /// <summary>Writes the notes about the journal. The first calls share this task, so none of them may cancel it.</summary>
+    private async Task CheckJournal()
+    {
+        if (OnNote is not null && journal.IsNew)
         {
-            OnNote(await node.HasPaid(key.Address, cancellation)
+            OnNote(await node.HasPaid(key.Address, CancellationToken.None)
                 ? $"the journal {journal} is new, but this key has paid before: ids in a journal that was lost or moved are paid again"
                 : $"the journal {journal} is new: if this key replaces another one, the ids in that key's journal are paid again");
         }
 
-        if (!_isJournalChecked && journal.Warning is { } warning) OnNote?.Invoke(warning);
-        _isJournalChecked = true;
-        return new(node, key, order, record, _signing, Time, OnNote);
+        if (journal.Warning is { } warning) OnNote?.Invoke(warning);
     }
 
     private async Task<PaymentRecord> Open(string id, WalletOrder order, CancellationToken cancellation)
@@ -169,6 +187,4 @@ public sealed class BloomWallet(IWalletNode node, PrivateKey key, IPaymentJourna
         var (name, genesis) = _network ??= (await node.GetNetwork(cancellation)).ToTuple();
         return Payee.RefuseNetwork(order.Payees, name, genesis) is { } stranger ? throw new PaymentException(stranger) : genesis;
     }
-
-    private Task<Funds> ReadFunds(WalletOrder order, CancellationToken cancellation) => Funds.Read(node, key, order, cancellation);
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using System.Text;
 using BloomCoin.Keys;
@@ -10,6 +11,7 @@ namespace BloomCoin.Wallet;
 /// disappears while it is used, is refused with an <see cref="InvalidDataException"/>, because a missing id would be paid again.
 /// </remarks>
 /// <param name="path">The file.</param>
+[SuppressMessage("Design", "CA1001", Justification = "A semaphore whose wait handle is never used has nothing to release.")]
 public sealed class FileJournal(string path) : IPaymentJournal
 {
     private const int ChecksumLength = 8, LongestLine = 32 << 20;
@@ -19,7 +21,8 @@ public sealed class FileJournal(string path) : IPaymentJournal
 
     private const int LockAttempts = 10_000;
 
-    private readonly Lock _turn = new();
+    /// <summary>Queues the calls of this object, which would otherwise poll for the lock of the file.</summary>
+    private readonly SemaphoreSlim _turn = new(1, 1);
 
     /// <summary>The places of the entries of each id, up to <see cref="_indexed"/>. The entries themselves stay on the disk.</summary>
     private readonly Dictionary<string, List<(long Start, int Length)>> _places = [];
@@ -39,12 +42,17 @@ public sealed class FileJournal(string path) : IPaymentJournal
     public async Task<IReadOnlyList<string>> Read(string id, CancellationToken cancellation)
     {
         if (IsNew) return [];
-        await using var file = await Open(cancellation);
-        lock (_turn)
+        await _turn.WaitAsync(cancellation);
+        try
         {
+            await using var file = await Open(cancellation);
             Index(file);
             return _places.GetValueOrDefault(Uri.EscapeDataString(id), [])
                 .ConvertAll(place => Encoding.ASCII.GetString(ReadAt(file, place.Start, place.Length)));
+        }
+        finally
+        {
+            _turn.Release();
         }
     }
 
@@ -52,10 +60,11 @@ public sealed class FileJournal(string path) : IPaymentJournal
     {
         var name = Uri.EscapeDataString(id);
         var line = Encoding.ASCII.GetBytes($"{name} {entry}");
-        if (IsNew) DurableFile.TryCreate(path, Title);
-        await using var file = await Open(cancellation);
-        lock (_turn)
+        await _turn.WaitAsync(cancellation);
+        try
         {
+            if (IsNew) DurableFile.TryCreate(path, Title);
+            await using var file = await Open(cancellation);
             Index(file);
             if (_places.GetValueOrDefault(name, []).Count != number) return false;
             if (!_isNameDurable) DurableFile.FlushName(path);
@@ -63,6 +72,10 @@ public sealed class FileJournal(string path) : IPaymentJournal
             DurableFile.Append(file, [.. ChecksumOf(line), (byte)' ', .. line, (byte)'\n']);
             Index(file);
             return true;
+        }
+        finally
+        {
+            _turn.Release();
         }
     }
 

@@ -8,7 +8,7 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
 {
     private NodeApi _api = api;
 
-    /// <summary>For the questions that a payment repeats by itself, within its own time limit.</summary>
+    /// <summary>For the requests that a payment repeats by itself, within its own time limit.</summary>
     private NodeApi Polling => _api.With(_api.OnNote, waitsIfUnavailable: false);
 
     /// <summary>Sends the notes about requests to the wallet's receiver instead of the node's, so that nobody gets them twice.</summary>
@@ -26,10 +26,16 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
         return new BlockPace(network.BlockTime, network.MinBlockTimeMs, network.IdleTime).Busy;
     }
 
+    public async Task<bool> HasVotes(int height, CancellationToken cancellation)
+    {
+        var network = await Polling.Get("network", ApiJson.Default.NetworkFacts, cancellation);
+        return (network.Changes?.LastOrDefault(change => change.Height <= height) ?? network.Sealers)?.Quorum is not null;
+    }
+
     public Task<AvailableFacts> GetAvailable(Hash256 address, CancellationToken cancellation) =>
         _api.Get($"addresses/{address}/available", ApiJson.Default.AvailableFacts, cancellation);
 
-    public Task Submit(Transaction transaction, CancellationToken cancellation) => _api.Submit(transaction, cancellation);
+    public Task Submit(Transaction transaction, CancellationToken cancellation) => Polling.Submit(transaction, cancellation);
 
     public async Task<TransactionStatus?> Find(Hash256 txid, CancellationToken cancellation)
     {

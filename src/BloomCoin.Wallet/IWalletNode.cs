@@ -5,6 +5,7 @@ namespace BloomCoin.Wallet;
 /// <summary>What a wallet needs of a node. This package implements it over HTTP, and BloomCoin.Client over Orleans.</summary>
 /// <remarks>
 /// Every failure is a <see cref="NodeException"/>. Only one that <see cref="NodeException.IsRefusal"/> proves that nothing was done.
+/// Each call may reach another node of the network.
 /// </remarks>
 public interface IWalletNode
 {
@@ -39,6 +40,9 @@ public interface IWalletNode
 
     /// <summary>Returns the time between blocks while payments wait; null if it is unknown.</summary>
     Task<TimeSpan?> FindBlockTime(CancellationToken cancellation) => Task.FromResult<TimeSpan?>(null);
+
+    /// <summary>Returns whether the sealers vote at a height. Only then does a wallet ask again for a receipt that a node lacks.</summary>
+    Task<bool> HasVotes(int height, CancellationToken cancellation) => Task.FromResult(false);
 
     /// <summary>Returns whether an address has paid in one of its newest 1000 transactions.</summary>
     Task<bool> HasPaid(Hash256 address, CancellationToken cancellation) => Task.FromResult(false);

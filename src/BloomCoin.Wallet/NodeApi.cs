@@ -168,9 +168,8 @@ public sealed class NodeApi : IDisposable
     }
 
     /// <summary>Submits a signed transaction. Submitting it again is harmless.</summary>
-    public Task<SubmittedFacts> Submit(Transaction transaction, CancellationToken cancellation) => Post(
-        "transactions", new SignedTransaction(Convert.ToHexStringLower(transaction.Bytes.Span)),
-        ApiJson.Default.SignedTransaction, ApiJson.Default.SubmittedFacts, cancellation);
+    public Task<SubmittedFacts> Submit(Transaction transaction, CancellationToken cancellation) =>
+        Reader.Read(NodeRequest.Submit(transaction), ApiJson.Default.SubmittedFacts, cancellation);
 
     /// <summary>Follows the payments to any address, as <see cref="BloomWallet.Follow"/> does for its key.</summary>
     public IAsyncEnumerable<PaymentEventFacts> FollowPayments(

@@ -16,6 +16,12 @@ public sealed class NodeException : Exception
     /// <summary>The outcome when the network or a full mempool wants a higher fee.</summary>
     internal const string FeeTooLow = "FeeTooLow";
 
+    /// <summary>The rule of the chain that an unknown input breaks.</summary>
+    private const int SpendingRule = 6;
+
+    /// <summary>A balancer answers 502 for a node that has just died, and gives the next request to another one.</summary>
+    private const int BadGatewayAttempts = 3;
+
     /// <summary>The least pause before a request is repeated, and the pause for a busy node before 0.9.0, which names none.</summary>
     private static readonly TimeSpan ShortestPause = TimeSpan.FromSeconds(1), BusyPause = TimeSpan.FromSeconds(2);
 
@@ -42,6 +48,9 @@ public sealed class NodeException : Exception
     /// <summary>The block that spends an output of the rejected transaction otherwise; null if there is none.</summary>
     public BlockPlaceFacts? Rival { get; init; }
 
+    /// <summary>Why the same request may succeed later: one of <see cref="RefusalCause"/>. Null if the node names none.</summary>
+    public string? Cause { get; init; }
+
     /// <summary>Whether the node has answered and certainly not carried out the request.</summary>
     public bool IsRefusal =>
         Status is >= HttpStatusCode.BadRequest and < HttpStatusCode.InternalServerError and not HttpStatusCode.RequestTimeout;
@@ -52,8 +61,20 @@ public sealed class NodeException : Exception
     /// <summary>Whether the node or a proxy has answered 429.</summary>
     internal bool IsOverRate { get; private init; }
 
-    /// <summary>Whether the node has as many streams, exports or backups open as it allows.</summary>
-    internal bool IsBusy { get; private init; }
+    /// <summary>Whether the node or a proxy has answered 429 or 503.</summary>
+    internal bool IsOverload { get; private init; }
+
+    /// <summary>Whether the node has too much to do, and has not carried out the request.</summary>
+    internal bool IsBusy => Cause == RefusalCause.Busy;
+
+    /// <summary>The status with which a proxy has answered in place of the node; null if none has.</summary>
+    internal HttpStatusCode? ProxyStatus { get; private init; }
+
+    /// <summary>Whether the node refuses coins that another node has listed, and that no block is known to spend.</summary>
+    /// <remarks>Nodes before version 0.12.0 name no cause. A wallet's own transactions break their rule 6 in no other way.</remarks>
+    internal bool LacksInput => Rival is null && (Cause == RefusalCause.MissingInput || Rule == SpendingRule);
+
+    private int? Rule { get; init; }
 
     /// <summary>Whether a redirect names another address of the node, without which the request cannot succeed.</summary>
     internal bool HasMoved { get; init; }
@@ -75,10 +96,10 @@ public sealed class NodeException : Exception
         HttpResponseMessage answer, ProblemFacts? problem, Uri node, bool hasToken, DateTimeOffset now, string detour)
     {
         var (status, path) = ((int)answer.StatusCode, answer.RequestMessage?.RequestUri?.AbsolutePath);
-        var isBusy = status == 503 && problem?.Detail?.StartsWith("too many open requests", StringComparison.Ordinal) == true;
+        var cause = problem is null ? null : FindCause(answer, problem);
         var pause = status is 429 or 503 && answer.Headers.RetryAfter is { } after
             ? after.Delta ?? after.Date - (answer.Headers.Date ?? now)
-            : isBusy ? BusyPause : null;
+            : cause == RefusalCause.Busy ? BusyPause : null;
         if (pause < ShortestPause) pause = ShortestPause;
         var message = answer.StatusCode switch
         {
@@ -107,10 +128,24 @@ public sealed class NodeException : Exception
             Rival = problem?.Rival,
             IsPremature = answer.StatusCode == HttpStatusCode.ServiceUnavailable && answer.Headers.Contains(NodeLag.Header),
             IsOverRate = answer.StatusCode == HttpStatusCode.TooManyRequests,
-            IsBusy = isBusy,
+            IsOverload = status is 429 or 503,
+            ProxyStatus = problem is null ? answer.StatusCode : null,
+            Cause = cause,
+            Rule = problem?.Rule,
             RetryAfter = pause,
         };
     }
+
+    /// <summary>Returns how long to wait after an attempt, counted from 1; null if the answer is no reason for another one.</summary>
+    internal TimeSpan? PauseAfter(int attempt)
+    {
+        var isPassing = IsOverload || (ProxyStatus == HttpStatusCode.BadGateway && attempt < BadGatewayAttempts);
+        return RetryAfter ?? (isPassing ? Backoff.Overload.After(attempt) : null);
+    }
+
+    /// <summary>Returns this failure without its claim that nothing was done.</summary>
+    internal NodeException AfterDoubt() =>
+        new($"{Message}; but an earlier attempt may have reached the node", this) { Status = HttpStatusCode.BadGateway };
 
     /// <summary>Describes why there was no answer.</summary>
     internal static NodeException Of(HttpRequestException failure, Uri node) => new(
@@ -121,4 +156,12 @@ public sealed class NodeException : Exception
             _ => $"no node answers at {node}: {(failure.InnerException ?? failure).Message}",
         },
         failure);
+
+    /// <summary>Reads the cause. The two sentences are those of busy nodes before version 0.12.0, which lack the header.</summary>
+    private static string? FindCause(HttpResponseMessage answer, ProblemFacts problem) =>
+        answer.Headers.TryGetValues(RefusalCause.Header, out var causes) ? causes.First()
+        : answer.StatusCode == HttpStatusCode.ServiceUnavailable && problem.Detail is { } detail
+            && (detail.StartsWith("too many open requests", StringComparison.Ordinal)
+                || detail.StartsWith("the node is busy", StringComparison.Ordinal)) ? RefusalCause.Busy
+        : null;
 }

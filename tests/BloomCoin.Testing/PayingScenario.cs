@@ -90,7 +90,9 @@ public sealed class PayingScenario
         "conflict" => Refusal("Conflict"),
         "not_relayed" => Refusal("NotRelayed"),
         "fee_too_low" => Refusal("FeeTooLow"),
-        "invalid" => Refusal("Invalid"),
+        "invalid" => new(422, Problem, """{"status": 422, "detail": "no such coin", "outcome": "Invalid", "rule": 6}"""),
+        "missing_input" =>
+            new(422, Problem, """{"status": 422, "detail": "no such coin", "outcome": "Invalid", "rule": 6, "cause": "missing_input"}"""),
         "rival" or "rival_final" => Refusal("Invalid", Block(isFinal: situation == "rival_final")),
         _ => Failure(situation),
     };

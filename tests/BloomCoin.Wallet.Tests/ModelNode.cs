@@ -53,6 +53,8 @@ internal sealed class ModelNode(ModelChain chain) : IWalletNode
     /// <summary>Answers a request to wait for finality; by default as a node that cannot wait.</summary>
     public Func<bool> Wait { get; set; } = () => false;
 
+    public Task<bool> PaidBefore { get; set; } = Task.FromResult(false);
+
     /// <summary>Delays each call, and may throw.</summary>
     public Func<Task> Delay { get; set; } = async () => await Task.Yield();
 
@@ -111,6 +113,8 @@ internal sealed class ModelNode(ModelChain chain) : IWalletNode
     public Task<Transaction?> Read(Hash256 txid, CancellationToken cancellation) => Call(() => CanRead ? Lookup(txid) : null);
 
     public Task<TimeSpan?> FindBlockTime(CancellationToken cancellation) => Task.FromResult(BlockTime);
+
+    public Task<bool> HasPaid(Hash256 address, CancellationToken cancellation) => PaidBefore;
 
     public Task<Receipt> GetReceipt(Hash256 txid, CancellationToken cancellation) =>
         throw new NodeException("no answer about the receipt");

@@ -61,18 +61,37 @@ public sealed class ServiceTests : IDisposable
     }
 
     [Fact]
-    public async Task During_an_outage_50_calls_wait_for_the_node_at_the_same_time()
+    public void During_an_outage_50_calls_fail_together_and_not_one_after_another()
     {
-        await _wallet.Estimate("learns the network", new WalletOrder(Bob));
-        var (waiting, timeout) = (0, new TaskCompletionSource());
-        _node.Delay = () =>
+        var time = new SimulatedTime();
+        using var wallet = new BloomWallet(_node, _key, _journal) { Time = time };
+        time.Run(async () =>
         {
-            if (Interlocked.Increment(ref waiting) == 50) timeout.SetException(new NodeException("no answer"));
-            return timeout.Task;
-        };
+            await wallet.Estimate("learns the network", new WalletOrder(Bob));
+            _node.Delay = async () =>
+            {
+                await Task.Delay(TimeSpan.FromSeconds(15), time);
+                throw new NodeException("no answer");
+            };
+            await Task.WhenAll(Enumerable.Range(0, 50).Select(id => Assert.ThrowsAsync<NodeException>(() => wallet.Pay($"{id}", Bob))));
+        });
+        Assert.InRange(time.GetElapsedTime(0).TotalSeconds, 15, 90);
+    }
 
-        var calls = Enumerable.Range(0, 50).Select(number => Assert.ThrowsAsync<NodeException>(() => _wallet.Pay($"{number}", Bob)));
-        await Task.WhenAll(calls).WaitAsync(TimeSpan.FromMinutes(3));
+    [Fact]
+    public async Task The_note_about_a_new_journal_comes_once_for_all_first_calls()
+    {
+        _chain.Fund(_key.Address, Enumerable.Repeat(2 * Coin, 20));
+        var (notes, slow) = (new System.Collections.Concurrent.ConcurrentQueue<string>(), new TaskCompletionSource<bool>());
+        (_node.PaidBefore, _node.Delay) = (slow.Task, () => Task.CompletedTask);
+        var folder = Directory.CreateTempSubdirectory("bloom-wallet-");
+        var journal = new FileJournal(Path.Combine(folder.FullName, "journal"));
+        using var wallet = new BloomWallet(_node, _key, journal) { OnNote = notes.Enqueue };
+        var calls = Enumerable.Range(0, 20).Select(id => wallet.Send($"{id}", new WalletOrder(Bob), TimeSpan.Zero)).ToList();
+        slow.SetResult(false);
+        await Task.WhenAll(calls);
+        folder.Delete(recursive: true);
+        Assert.Single(notes, note => note.Contains("is new", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -30,9 +30,9 @@ internal sealed class Funds(AvailableFacts available, PrivateKey key, WalletOrde
     /// <summary>A fixed fee would be due for each of the many small joins.</summary>
     private bool JoinsInParallel => blockTime <= QuickBlocks && _fee.For(0) == 0;
 
-    public static async Task<Funds> Read(IWalletNode node, PrivateKey key, WalletOrder order, CancellationToken cancellation)
+    public static async Task<Funds> Of(
+        AvailableFacts available, IWalletNode node, PrivateKey key, WalletOrder order, CancellationToken cancellation)
     {
-        var available = await node.GetAvailable(key.Address, cancellation);
         if (available is { Available: 0, Immature: 0, Waiting: 0 })
             return new Funds(available, key, order, blockTime: null) { EmptyOn = (await node.GetNetwork(cancellation)).Name };
         var funds = new Funds(available, key, order, blockTime: null);
@@ -112,6 +112,10 @@ internal sealed class Funds(AvailableFacts available, PrivateKey key, WalletOrde
 
     public static UInt128 Sum(IEnumerable<Payee> payees) => payees.Aggregate((UInt128)0, (sum, payee) => sum + payee.Amount);
 
+    public static SpendableCoin Convert(AvailableOutputFacts facts) => OutPoint.TryParse(facts.Output, out var output)
+        ? new SpendableCoin(output, facts.Amount) { IsPending = facts.Pending }
+        : throw new NodeException($"the node returned an invalid output: {facts.Output}");
+
     /// <summary>Returns the sum of the largest coins, as many as the node lists.</summary>
     private static UInt128 Listed(Purse purse) => purse.Largest.Aggregate((UInt128)0, (sum, coin) => sum + coin.Amount);
 
@@ -119,10 +123,6 @@ internal sealed class Funds(AvailableFacts available, PrivateKey key, WalletOrde
 
     /// <summary>Returns whether small joins are worth their fees. The listed coins alone need at most four full joins.</summary>
     private bool MayNeedUnlisted(Purse purse) => HasUnlisted(purse) && (order.PaysAll || Listed(purse) < 2 * Sum(order.Payees));
-
-    private static SpendableCoin Convert(AvailableOutputFacts facts) => OutPoint.TryParse(facts.Output, out var output)
-        ? new SpendableCoin(output, facts.Amount) { IsPending = facts.Pending }
-        : throw new NodeException($"the node returned an invalid output: {facts.Output}");
 
     /// <summary>Returns why one of the payees cannot be paid, whatever the balance; null if all can.</summary>
     private FundsRefusal? Check(IEnumerable<Payee> payees)

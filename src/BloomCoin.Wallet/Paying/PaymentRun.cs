@@ -1,6 +1,8 @@
+using System.Net;
 using System.Security.Cryptography;
 using BloomCoin.Chain;
 using BloomCoin.Keys;
+using BloomCoin.Wallet.Reading;
 
 namespace BloomCoin.Wallet.Paying;
 
@@ -32,7 +34,6 @@ internal sealed class PaymentRun
     private readonly IWalletNode _node;
     private readonly WalletOrder _order;
     private readonly PaymentRecord _record;
-    private readonly SigningTurn _signing;
     private readonly TimeProvider _time;
     private readonly PaymentNotes _notes;
     private readonly PaymentWatch _watch;
@@ -52,10 +53,10 @@ internal sealed class PaymentRun
         IWalletNode node, PrivateKey key, WalletOrder order, PaymentRecord record, SigningTurn signing, TimeProvider time,
         Action<string>? note)
     {
-        (_node, _order, _record, _signing, _time) = (node, order, record, signing, time);
+        (_node, _order, _record, _time) = (node, order, record, time);
         _notes = new PaymentNotes(node, note);
-        _watch = new PaymentWatch(node, record);
-        _signer = new PaymentSigner(node, key, order, record, _notes.Write);
+        _watch = new PaymentWatch(node, record, signing.Own);
+        _signer = new PaymentSigner(node, key, order, record, signing, _watch, time, _notes.Write);
     }
 
     /// <inheritdoc cref="Payout.JoinFee"/>
@@ -91,12 +92,14 @@ internal sealed class PaymentRun
             {
                 if (IsLasting(failure) || (++failures >= MinFailures && (isOver || _time.GetElapsedTime(answered) >= FailureTimeout)))
                     throw Undecided(failure);
-                if (failure.Outcome is null) hasWaited = await PrepareRetry(failure, cancellation);
+                if (failure.Outcome is null) hasWaited = await PrepareRetry(failure, failures, cancellation);
             }
-            catch (NodeException failure) when (failure is { IsPremature: false, IsOverRate: false }
-                && _time.GetElapsedTime(begun) + failure.RetryAfter < FailureTimeout)
+            catch (NodeException failure) when (failure is { IsPremature: false, IsOverRate: false } && !IsLasting(failure))
             {
-                hasWaited = await PrepareRetry(failure, cancellation);   // nothing is stored yet, so any other failure ends the call
+                // Nothing is stored yet, so an outage ends the call soon. But a balancer may give the next request to another node.
+                var isInTime = _time.GetElapsedTime(begun) + (failure.RetryAfter ?? TimeSpan.Zero) < FailureTimeout;
+                if ((++failures >= MinFailures && !failure.IsOverload) || !isInTime) throw;
+                hasWaited = await PrepareRetry(failure, failures, cancellation);
             }
 
             var elapsed = _time.GetElapsedTime(begun);
@@ -109,11 +112,11 @@ internal sealed class PaymentRun
     private static bool IsLasting(NodeException failure) =>
         failure is { IsRefusal: true, Outcome: null } or { HasMoved: true } || failure.RetryAfter > FailureTimeout;
 
-    /// <summary>Says why the node is asked again. Returns true after the pause that the answer has asked for, if any.</summary>
-    private async Task<bool> PrepareRetry(NodeException failure, CancellationToken cancellation)
+    /// <summary>Says why the node is asked again. Returns true after a pause, if the answer calls for one.</summary>
+    private async Task<bool> PrepareRetry(NodeException failure, int attempt, CancellationToken cancellation)
     {
         _notes.Write($"{failure.Message}; trying again");
-        if (failure.RetryAfter is not { } pause) return false;
+        if (failure.PauseAfter(attempt) is not { } pause) return false;
         await Task.Delay(pause < FailureTimeout ? pause : FailureTimeout, _time, cancellation);
         return true;
     }
@@ -159,7 +162,7 @@ internal sealed class PaymentRun
         }
         catch (NodeException failure)
         {
-            return await PrepareRetry(failure, cancellation);   // the next round meets the failure, if it lasts
+            return await PrepareRetry(failure, attempt: 1, cancellation);   // the next round meets the failure, if it lasts
         }
 
         return _canNodeWait = _time.GetElapsedTime(asked) >= LongestPause / 2;
@@ -174,7 +177,7 @@ internal sealed class PaymentRun
         while (_record.Gaps.Any())
         {
             var before = _record.Parts.ToList();
-            if (!await _signing.Run(() => _signer.SendNext(cancellation), cancellation)) return false;
+            if (!await _signer.SendNext(cancellation)) return false;
             foreach (var part in _record.Parts.Except(before)) _fates[part] = new Fate(part.Versions[^1], FateKind.Pending);
         }
 
@@ -208,11 +211,11 @@ internal sealed class PaymentRun
     /// <summary>Adds the fees of the transactions that other calls have signed, and the receipts.</summary>
     private async Task<Payout> Complete(Payout payout, bool withReceipts, CancellationToken cancellation)
     {
-        var parts = new List<PayoutPart>();
+        var (parts, begun) = (new List<PayoutPart>(), _time.GetTimestamp());
         foreach (var part in payout.Parts)
         {
             var priced = part with { Fee = part.Fee ?? await FindFee(part.Transaction, cancellation) };
-            parts.Add(withReceipts ? await AddReceipt(priced, cancellation) : priced);
+            parts.Add(withReceipts ? await AddReceipt(priced, begun, cancellation) : priced);
         }
 
         return payout with { Parts = parts };
@@ -231,21 +234,36 @@ internal sealed class PaymentRun
     }
 
     /// <summary>The payment is final, so a node that keeps failing now costs only the receipt.</summary>
-    private async Task<PayoutPart> AddReceipt(PayoutPart part, CancellationToken cancellation)
+    private async Task<PayoutPart> AddReceipt(PayoutPart part, long begun, CancellationToken cancellation)
     {
-        for (var attempt = 1; ; attempt++)
+        for (var (attempt, lags, failures) = (1, 0, 0); ; attempt++)
         {
+            NodeException? missing = null;
             try
             {
-                return part with { Receipt = await _node.GetReceipt(part.Transaction.Id, cancellation) };
+                try
+                {
+                    return part with { Receipt = await _node.GetReceipt(part.Transaction.Id, cancellation) };
+                }
+                catch (NodeException refusal) when (refusal.Status == HttpStatusCode.NotFound)
+                {
+                    missing = refusal;
+                }
+
+                // With votes, a final block has a receipt, so this node is behind the one that has called it final.
+                if (IsOver() || (lags == 0 && !await _node.HasVotes(part.Block!.Height, cancellation)))
+                    return part with { WhyNoReceipt = missing.Message };
+                await Task.Delay(Backoff.Lag.After(++lags), _time, cancellation);
             }
             catch (NodeException failure)
             {
-                if (failure.IsRefusal || IsLasting(failure) || attempt == ReceiptAttempts)
-                    return part with { WhyNoReceipt = failure.Message };
-                if (!await PrepareRetry(failure, cancellation)) await Task.Delay(LongestPause, _time, cancellation);
+                var isOver = failure is { IsOverload: true, RetryAfter: null } ? IsOver() : ++failures == ReceiptAttempts;
+                if (failure.IsRefusal || IsLasting(failure) || isOver) return part with { WhyNoReceipt = (missing ?? failure).Message };
+                if (!await PrepareRetry(failure, attempt, cancellation)) await Task.Delay(LongestPause, _time, cancellation);
             }
         }
+
+        bool IsOver() => _time.GetElapsedTime(begun) >= FailureTimeout;
     }
 
     private PaymentException TimedOut(TimeSpan limit)

@@ -7,7 +7,7 @@ namespace BloomCoin.Wallet.Paying;
 /// Two nodes can accept transactions that spend the same coins. Only a block decides between them, and only a final block can be relied on.
 /// A transaction is lost when such a block spends its coins, or those of an ancestor, in another transaction.
 /// </remarks>
-internal sealed class PaymentWatch(IWalletNode node, PaymentRecord record)
+internal sealed class PaymentWatch(IWalletNode node, PaymentRecord record, OwnPayments own)
 {
     private readonly Dictionary<Hash256, Fate> _fates = [];
 
@@ -25,28 +25,38 @@ internal sealed class PaymentWatch(IWalletNode node, PaymentRecord record)
         foreach (var version in part.Versions.Reverse())
         {
             var fate = await Ask(version, cancellation);
-            if (fate.IsAccepted) return fate;
+            if (fate.IsAccepted)
+            {
+                own.Remember(version);   // another program, or this one before a restart, may have signed it
+                own.Update(fate);
+                return fate;
+            }
+
             if (best is null || fate.Kind < best.Kind) best = fate;
         }
 
         return best!;
     }
 
-    private async Task<Fate> Ask(Transaction transaction, CancellationToken cancellation)
+    /// <summary>Returns the fate of a transaction that some node may have.</summary>
+    public async Task<Fate> Ask(Transaction transaction, CancellationToken cancellation)
     {
         if (_fates.TryGetValue(transaction.Id, out var known)) return known;
-        return _fates[transaction.Id] = await node.Find(transaction.Id, cancellation) switch
+        var fate = _fates[transaction.Id] = await node.Find(transaction.Id, cancellation) switch
         {
             { Block: { } block } found => new Fate(transaction, block.IsFinal() ? FateKind.Final : FateKind.InBlock, block, found.Fee),
             { } found => new Fate(transaction, found.IsContested ? FateKind.Contested : FateKind.Pending, Fee: found.Fee),
             null => await AskParents(transaction, cancellation) ?? await Submit(transaction, cancellation),
         };
+        own.Update(fate);
+        return fate;
     }
 
     /// <summary>
-    /// Returns null if the node has all parents. It may have forgotten a lost one, and then cannot name the rival of its child.
+    /// Submits the parents that the node lacks, and returns null if it has all of them then. It may have forgotten a lost one, and then
+    /// cannot name the rival of its child.
     /// </summary>
-    private async Task<Fate?> AskParents(Transaction child, CancellationToken cancellation)
+    public async Task<Fate?> AskParents(Transaction child, CancellationToken cancellation)
     {
         var parents = record.ParentsOf(child).ToList();
         if (parents.Exists(parent => record.IsDiscarded(parent.Id))) return new Fate(child, FateKind.Lost);

@@ -1,34 +1,39 @@
+using System.Runtime.ExceptionServices;
 using BloomCoin.Chain;
 
 namespace BloomCoin.Wallet.Paying;
 
-/// <summary>Lets one call of a wallet at a time choose coins and submit, so that the wallet's payments do not conflict.</summary>
+/// <summary>Lets one call of a wallet at a time choose coins, so that the wallet's payments do not conflict.</summary>
 /// <remarks>
-/// While no turn succeeds, the waiting calls ask the node themselves. During an outage they then fail together, not one after another.
+/// One request for the coins serves all calls that were waiting when it was made, because none of them could have had a newer answer. So
+/// does its failure: during an outage, the calls fail together, not one after another.
 /// </remarks>
-internal sealed class SigningTurn(IWalletNode node, Hash256 payer) : IDisposable
+internal sealed class SigningTurn(IWalletNode node, Hash256 payer, TimeProvider time) : IDisposable
 {
-    private static readonly TimeSpan ProbeAfter = TimeSpan.FromSeconds(1);
-
     private readonly SemaphoreSlim _turn = new(1, 1);
-    private int _completed;
 
+    /// <summary>The answer to the last request, and <see cref="OwnPayments.Changes"/> before it. Neither if it was cancelled.</summary>
+    private (CoinList? List, NodeException? Failure, long Changes) _last;
+
+    /// <summary>The greatest height of a recent list. It expires, because a network can be restored from a backup.</summary>
+    private (int Height, long At) _highest;
+
+    private long _requests;
+    private volatile bool _isOutdated;
+
+    public OwnPayments Own { get; } = new(payer, time);
+
+    /// <summary>Runs work that chooses coins, with a list that was requested after this call began.</summary>
     /// <exception cref="NodeException">The node does not answer.</exception>
-    public async Task<bool> Run(Func<Task<bool>> work, CancellationToken cancellation)
+    public async Task<T> Run<T>(Func<CoinList, Task<T>> work, CancellationToken cancellation)
     {
-        // A node that is only slow answers the probes, so they become rarer.
-        for (var wait = ProbeAfter; Volatile.Read(ref _completed) is var before && !await _turn.WaitAsync(wait, cancellation);)
-        {
-            if (Volatile.Read(ref _completed) != before) continue;
-            await node.GetAvailable(payer, cancellation);
-            wait += ProbeAfter;
-        }
-
+        var before = Interlocked.Read(ref _requests);
+        await _turn.WaitAsync(cancellation);
         try
         {
-            var result = await work();
-            Interlocked.Increment(ref _completed);
-            return result;
+            var isShared = _requests != before && !_isOutdated;
+            if (isShared && _last.Failure is { } failure) ExceptionDispatchInfo.Throw(failure);
+            return await work(isShared && _last.List is { } list ? list : await Read(cancellation));
         }
         finally
         {
@@ -36,5 +41,37 @@ internal sealed class SigningTurn(IWalletNode node, Hash256 payer) : IDisposable
         }
     }
 
+    /// <summary>Returns a list that was requested after all submissions of the wallet. Only for the work of <see cref="Run"/>.</summary>
+    public async Task<CoinList> ReadAfterSubmissions(CancellationToken cancellation)
+    {
+        await Own.WaitForReservations(cancellation);
+        return _last.List is { } list && _last.Changes == Own.Changes ? list : await Read(cancellation);
+    }
+
+    /// <summary>Makes the next call read the coins again, because the list has proved wrong.</summary>
+    public void Invalidate() => _isOutdated = true;
+
     public void Dispose() => _turn.Dispose();
+
+    private async Task<CoinList> Read(CancellationToken cancellation)
+    {
+        (_last, _isOutdated) = (default, false);
+        Interlocked.Increment(ref _requests);
+        var changes = Own.Changes;
+        try
+        {
+            var facts = await node.GetAvailable(payer, cancellation);
+            if (facts.Height >= _highest.Height || time.GetElapsedTime(_highest.At) > OwnPayments.LongestLag)
+                _highest = (facts.Height, time.GetTimestamp());
+            var list = new CoinList(facts, Own) { IsBehind = facts.Height < _highest.Height };
+            Own.Compare(list);
+            _last = (list, null, changes);
+            return list;
+        }
+        catch (NodeException failure)
+        {
+            _last = (null, failure, changes);
+            throw;
+        }
+    }
 }

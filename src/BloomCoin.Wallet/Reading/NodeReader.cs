@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
+using System.Net.Http.Json;
 using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
@@ -8,8 +9,8 @@ using System.Text.Json.Serialization.Metadata;
 namespace BloomCoin.Wallet.Reading;
 
 /// <summary>
-/// Sends every request of this package and of bloom: applies the time limits, follows redirects, waits for Retry-After, and checks the
-/// type of the answer. Every failure is a <see cref="NodeException"/>.
+/// Sends every request of this package and of bloom: applies the time limits, follows redirects, repeats after 429 and 503, and checks
+/// the type of the answer. Every failure is a <see cref="NodeException"/>.
 /// </summary>
 /// <param name="Http">The connections, which all copies of this record share.</param>
 /// <param name="Node">The address of the node, with a slash at its end.</param>
@@ -55,6 +56,16 @@ internal sealed record NodeReader(HttpClient Http, Uri Node, TimeProvider Time)
         return await Read(body, type, cancellation);
     }
 
+    /// <summary>Reads an answer that may itself contain a refusal, which <paramref name="check"/> throws.</summary>
+    public Task<T> Read<T>(NodeRequest request, JsonTypeInfo<T> type, Action<T> check, CancellationToken cancellation) =>
+        Repeat(request, async () =>
+        {
+            await using var body = await OpenOnce(request, cancellation);
+            var answer = await Read(body, type, cancellation);
+            check(answer);
+            return answer;
+        }, cancellation);
+
     public async Task<T> Read<T>(AnswerBody body, JsonTypeInfo<T> type, CancellationToken cancellation)
     {
         using var limit = new TimeLimit(AnswerTimeout, LimitTime, cancellation);
@@ -89,46 +100,64 @@ internal sealed record NodeReader(HttpClient Http, Uri Node, TimeProvider Time)
     }
 
     /// <summary>Returns the body of a successful answer as soon as its headers have arrived.</summary>
-    public async Task<AnswerBody> Open(NodeRequest request, CancellationToken cancellation)
+    public Task<AnswerBody> Open(NodeRequest request, CancellationToken cancellation) =>
+        Repeat(request, () => OpenOnce(request, cancellation), cancellation);
+
+    /// <summary>Repeats a request. Once an attempt may have changed something, no later failure is a refusal.</summary>
+    private async Task<T> Repeat<T>(NodeRequest request, Func<Task<T>> send, CancellationToken cancellation)
     {
-        // The node's paths begin with its own prefix, before which a proxy may add another one.
-        var path = request.Path.StartsWith("/" + ApiNames.Prefix, StringComparison.Ordinal)
-            ? request.Path[(ApiNames.Prefix.Length + 1)..]
-            : request.Path;
-        var (asked, begun) = (new Uri(new Uri(Node, ApiNames.Prefix), path), Time.GetTimestamp());
-        string? told = null;
+        var (begun, told, isInDoubt) = (Time.GetTimestamp(), (string?)null, false);
         for (var attempt = 1; ; attempt++)
         {
             try
             {
-                return await OpenOnce(request, asked, cancellation);
+                return await send();
             }
-            catch (NodeException failure) when (failure.RetryAfter is { } pause && pause <= LongestPause && MayRepeat(request, failure)
+            catch (NodeException failure) when (FindPause(request, failure, attempt) is { } pause && pause <= LongestPause
                 && attempt < MaxAttempts && IsInTime(Time.GetElapsedTime(begun), pause, failure))
             {
-                if (failure.Message != told) OnNote?.Invoke($"{failure.Message}; trying again in {pause.TotalSeconds:0} s");
+                isInDoubt |= request.Method != HttpMethod.Get && !(failure.IsOverRate || failure.IsBusy || failure.IsRefusal);
+                var when = failure.RetryAfter is null ? "" : $" in {pause.TotalSeconds:0} s";
+                if (failure.Message != told) OnNote?.Invoke($"{failure.Message}; trying again{when}");
                 told = failure.Message;
                 await Task.Delay(pause, Time, cancellation);
             }
+            catch (NodeException failure) when (isInDoubt && (failure.IsRefusal || failure.IsBusy || failure.IsOverRate))
+            {
+                throw failure.AfterDoubt();
+            }
         }
     }
+
+    private TimeSpan? FindPause(NodeRequest request, NodeException failure, int attempt) =>
+        request.WaitsForInputs && failure.Cause == RefusalCause.MissingInput ? Backoff.Lag.After(attempt)
+        : MayRepeat(request, failure) ? failure.PauseAfter(attempt)
+        : null;
 
     /// <summary>A quota is awaited to its end. After 503, a caller such as a monitor must hear of the outage within the limit.</summary>
     private static bool IsInTime(TimeSpan elapsed, TimeSpan pause, NodeException failure) =>
         elapsed < RepeatTimeout && (failure.IsOverRate || elapsed + pause <= RepeatTimeout);
 
     /// <summary>
-    /// After 503, a change may have been made, and a refusal of the second request would hide that. A node that is behind can take hours.
+    /// After 503, a change may have been made, unless the node was only busy. A proxy's 503 is often its rate limit, so a change whose
+    /// second answer would be the same is repeated then. A node that is behind can take hours.
     /// </summary>
     private bool MayRepeat(NodeRequest request, NodeException failure)
     {
         if (failure.IsOverRate) return true;
-        if (!WaitsIfUnavailable || request.Method != HttpMethod.Get) return false;
-        return failure.IsBusy || !(failure.IsPremature || (request.IsCostly && failure.Status == HttpStatusCode.ServiceUnavailable));
+        if (!WaitsIfUnavailable) return false;
+        if (failure.IsBusy) return true;
+        if (request.Method != HttpMethod.Get) return request.IsIdempotent && failure.ProxyStatus is not null;
+        return !(failure.IsPremature || (request.IsCostly && failure.Status == HttpStatusCode.ServiceUnavailable));
     }
 
-    private async Task<AnswerBody> OpenOnce(NodeRequest request, Uri asked, CancellationToken cancellation)
+    private async Task<AnswerBody> OpenOnce(NodeRequest request, CancellationToken cancellation)
     {
+        // The node's paths begin with its own prefix, before which a proxy may add another one.
+        var path = request.Path.StartsWith("/" + ApiNames.Prefix, StringComparison.Ordinal)
+            ? request.Path[(ApiNames.Prefix.Length + 1)..]
+            : request.Path;
+        var asked = new Uri(new Uri(Node, ApiNames.Prefix), path);
         var (answer, reached) = await Send(request, asked, cancellation);
         try
         {
@@ -255,6 +284,19 @@ internal sealed record NodeRequest(string Path, AnswerType Type)
 
     /// <summary>Whether a node that has tried and failed is not asked again.</summary>
     public bool IsCostly { get; init; }
+
+    /// <summary>Whether a request that is no GET has the same effect and answer if it arrives twice.</summary>
+    public bool IsIdempotent { get; init; }
+
+    /// <summary>Whether a submission is repeated while the node lacks one of its inputs.</summary>
+    public bool WaitsForInputs { get; init; }
+
+    /// <summary>Creates the request that submits one or several signed transactions.</summary>
+    public static NodeRequest Submit<T>(string path, T body, JsonTypeInfo<T> type) =>
+        new(path, AnswerType.Json) { Method = HttpMethod.Post, Body = () => JsonContent.Create(body, type), IsIdempotent = true };
+
+    public static NodeRequest Submit(Chain.Transaction transaction) =>
+        Submit("transactions", new SignedTransaction(Convert.ToHexStringLower(transaction.Bytes.Span)), ApiJson.Default.SignedTransaction);
 }
 
 /// <summary>What the node has last said about being current.</summary>

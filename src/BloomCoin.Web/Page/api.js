@@ -6,6 +6,10 @@ import { root } from "./url.js";
  * @property {number} [status] Only if the node itself has answered. A proxy's status does not say what the node has done.
  * @property {string} [outcome] Why a transaction was rejected.
  * @property {import("./order.js").Block} [rival]
+ * @property {string} [cause] Why the same request may succeed later: "busy" or "missing_input".
+ * @property {number} [rule] The rule of the chain that a transaction breaks.
+ * @property {boolean} [isOverload] Whether the node or a proxy has answered 429 or 503.
+ * @property {boolean} [isUnread] Whether the answer says that the request was not carried out, and may be repeated.
  * @property {boolean} [isSettled] Whether the node would give the same answer to another attempt.
  *
  * @typedef {Error & Details} Failure Its message is a sentence for the user.
@@ -23,8 +27,8 @@ const Prefix = "api/v1/";
 /** In milliseconds. The node gives up a request after 10 s, and sends a heartbeat every 20 s on a stream. */
 export const LongestSilence = 30_000;
 
-/** How often to send a read that fails, and a request that the node turns away unread because all phones in a Wi-Fi share one limit. */
-const Attempts = 3, AttemptsAtLimit = 6;
+/** How often to send a read that fails, and a request that meets a rate limit, which all phones in a Wi-Fi share. */
+const Attempts = 3, AttemptsAtLimit = 8;
 
 /** The longest wait for a Retry-After, in seconds. */
 const LongestWait = 60;
@@ -132,15 +136,16 @@ async function call(path, decode, change) {
       try {
         return await ask(path, decode, change);
       } catch (failure) {
-        const { status, isSettled, message } = /** @type {Failure} */ (failure);
-        if (isSettled || attempt >= (status === 429 ? AttemptsAtLimit : change ? 1 : Attempts)) {
+        // A change is repeated only if it was not carried out, so that a later refusal is true for all attempts.
+        const { status, isSettled, isOverload, isUnread, message } = /** @type {Failure} */ (failure);
+        if (isSettled || attempt >= (isUnread ? AttemptsAtLimit : change ? 1 : isOverload && !status ? AttemptsAtLimit : Attempts)) {
           trouble = isSettled ? undefined : message;
           throw failure;
         }
 
         repeating.set(request, `${message} Trying again…`);
         showTrouble();
-        if (attempt > 1) await pause(attempt - 1);
+        if (attempt > 1 || (isOverload && !waits.has(path))) await pause(Math.max(attempt - 1, 0.5));
       }
     }
   } finally {
@@ -170,15 +175,16 @@ async function ask(path, decode, change) {
   const seconds = /^\d+$/.test(after) ? Number(after) : (Date.parse(after) - now) / 1000;
   if (seconds > 0) waits.set(path, pause(Math.min(seconds, LongestWait)).then(() => waits.delete(path)));
 
-  const { status: stated, detail, outcome, rival } = decodeJson(body) ?? {}, isBehind = headers.has("Bloom-Behind");
+  const { status: stated, detail, outcome, rival, rule, cause } = decodeJson(body) ?? {}, isBehind = headers.has("Bloom-Behind");
+  const limits = { isOverload: status === 429 || status === 503, isUnread: status === 429 || cause === "busy" };
   const isFromNode = (stated === status && typeof detail === "string") || (status === 422 && outcome !== undefined);
   const isForOtherPath = redirected && !url.toLowerCase().includes(path.split("?")[0].toLowerCase());
-  if (!isFromNode || isForOtherPath) throw new Error(`The node does not answer (status ${status}).`);
+  if (!isFromNode || isForOtherPath) throw Object.assign(new Error(`The node does not answer (status ${status}).`), limits);
   if (isBehind) showLag(headers.get("Bloom-Behind-Reason"));
   const isForOperators = status >= 500 && document.body.dataset.audience === "guests";
   const why = isForOperators ? "the node cannot answer right now" : detail || `the node answers with status ${status}`;
   throw Object.assign(new Error(`${why[0].toUpperCase()}${why.slice(1)}.`),
-    { status, outcome, rival, isSettled: isBehind || (status < 500 && status !== 429) });
+    { status, outcome, rival, rule, cause, ...limits, isSettled: isBehind || (status < 500 && status !== 429) });
 }
 
 /**

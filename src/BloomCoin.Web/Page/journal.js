@@ -18,11 +18,15 @@ import { toHex } from "./bytes.js";
  * @property {string} [network] The genesis hash. Orders of version 0.3.0 lack it.
  * @property {number} signedAt In milliseconds since 1970.
  * @property {import("./order.js").Block} [block] Its final block.
+ * @property {number} [finalAt] When this browser learned of that block.
  *
  * @typedef {Facts & import("./order.js").Signed} StoredOrder
  */
 
 const Orders = "orders";
+
+/** How long a node may be behind, in milliseconds. */
+const LongestLag = 60_000;
 
 /** @returns {Promise<IDBDatabase>} */
 const open = () => new Promise((resolve, reject) => {
@@ -88,6 +92,18 @@ export async function listUndecided(payer) {
   /** @type {StoredOrder[]} */
   const all = await transact(store => store.getAll());
   return onThisNetwork(all.filter(stored => stored.payer === payer && !stored.block));
+}
+
+/**
+ * Returns the orders of a key that a node may lack because it is a moment behind: the undecided ones, and those of the last minute.
+ * @param {string} payer
+ * @param {string | undefined} network The genesis hash.
+ */
+export async function listRecent(payer, network) {
+  /** @type {StoredOrder[]} */
+  const all = await transact(store => store.getAll());
+  return all.filter(stored => stored.payer === payer && stored.network === network)
+    .filter(({ block, signedAt, finalAt = signedAt }) => !block || Math.abs(Date.now() - finalAt) < LongestLag);
 }
 
 /**

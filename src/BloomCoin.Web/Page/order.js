@@ -14,7 +14,8 @@ import { isFinal } from "./final.js";
  * @property {string} time
  * @property {{ final?: boolean }} [confirmations] Missing on mainnet, where every block counts as final.
  *
- * @typedef {Error & { status?: number, outcome?: string, rival?: Block }} Failure An answer that is not 200, or no answer.
+ * @typedef {Error & { status?: number, outcome?: string, rival?: Block, cause?: unknown, rule?: number }} Failure An answer that is not
+ * 200, or no answer.
  *
  * @typedef {"sending" | "pending" | "contested" | "in_block" | "unreachable" | "too_cheap" | "rejected"} Progress
  *
@@ -31,6 +32,7 @@ import { isFinal } from "./final.js";
  * @property {() => Promise<Signed>} sign Signs the order with the coins that are available now.
  * @property {(cheap: Signed) => Promise<Signed | undefined>} raise Signs a version with the same coins and today's fee, if that is more.
  * @property {(hex: string) => Promise<unknown>} submit
+ * @property {(hex: string) => Promise<Signed[]>} [parents] Returns the stored transactions whose outputs a transaction spends.
  * @property {(txid: string) => Promise<{ block?: Block, contested?: boolean }>} find
  * @property {() => Promise<void>} pause Waits until it is worth asking again.
  * @property {(progress: Progress, reason?: string) => void} report
@@ -38,6 +40,12 @@ import { isFinal } from "./final.js";
 
 /** How often to sign when other payments of the key keep taking its coins. */
 const MaxAttempts = 10;
+
+/** How often to offer new bytes to nodes that lack an input. The pauses between them take about a minute. */
+const MaxOffers = 11;
+
+/** The most ancestors that a node is given for one transaction, as many as mempools allow. */
+const MaxAncestors = 25;
 
 /** The states in which another version may be further, from the best to the worst. */
 const Missing = ["unreachable", "contested", "too_cheap", "rejected", "lost"];
@@ -75,16 +83,22 @@ export async function pay(means) {
 }
 
 /**
- * Signs, stores and submits a transaction. No other tab can have read it meanwhile, so a refusal proves that no node has it.
+ * Signs, stores and submits a transaction. No other tab can have read it meanwhile, so refusals prove that no node has it.
  * @param {Means} means
  * @returns {Promise<Signed>} The transaction, which some node may have.
  */
-async function begin({ entry, sign, submit, pause, report }) {
+async function begin(means) {
+  const { entry, sign, pause, report } = means;
   for (let attempt = 1; ; attempt++) {
     report("sending");
     const signed = await sign().catch(notPaid);
     await entry.write(signed).catch(notPaid);
-    const failure = await failureOf(submit(signed.hex));
+    let failure = await offer(signed.hex, means);
+    for (let offers = 1; failure && lacksInput(failure) && offers < MaxOffers; offers++) {
+      await pause();
+      failure = await offer(signed.hex, means);
+    }
+
     if (!failure || !isRefusal(failure) || failure.rival) return signed;
     await entry.remove();
     const isRace = failure.outcome === "Conflict" || failure.outcome === "NotRelayed";
@@ -133,14 +147,14 @@ async function askAll(signed, means) {
  * @param {Means} means
  * @returns {Promise<Fate>}
  */
-async function ask(version, { submit, find }) {
-  const found = await find(version.txid).catch(failure => /** @type {Failure} */ (failure));
+async function ask(version, means) {
+  const found = await means.find(version.txid).catch(failure => /** @type {Failure} */ (failure));
   if (!(found instanceof Error)) {
     const { block, contested } = found;
     return { version, block, state: isFinal(block) ? "final" : block ? "in_block" : contested ? "contested" : "pending" };
   }
 
-  const failure = found.status === 404 ? await failureOf(submit(version.hex)) : found;
+  const failure = found.status === 404 ? await offer(version.hex, means) : found;
   const state = !failure ? "pending"
     : isFinal(failure.rival) ? "lost"
     : failure.rival || failure.outcome === "Conflict" ? "contested"
@@ -148,6 +162,25 @@ async function ask(version, { submit, find }) {
     : isRefusal(failure) ? "rejected" : "unreachable";
   return { version, state, reason: failure?.message };
 }
+
+/**
+ * Submits a transaction. A node that lacks an input may be a moment behind, so it gets the parents, and then the transaction again.
+ * @param {string} hex
+ * @param {Means} means
+ * @returns {Promise<Failure | undefined>} The answer to the last submission of the transaction itself.
+ */
+async function offer(hex, means, depth = 0) {
+  const failure = await failureOf(means.submit(hex));
+  const parents = failure && lacksInput(failure) && depth < MaxAncestors ? await means.parents?.(hex).catch(() => []) ?? [] : [];
+  for (const parent of parents) if (await offer(parent.hex, means, depth + 1)) return failure;
+  return parents.length > 0 ? failureOf(means.submit(hex)) : failure;
+}
+
+/**
+ * Returns whether a node does not know a coin that another node has listed. Nodes before version 0.12.0 name only the rule.
+ * @param {Failure} failure
+ */
+export const lacksInput = ({ status, rival, cause, rule }) => status === 422 && !rival && (cause === "missing_input" || rule === 6);
 
 /**
  * Returns whether the node has judged a request and not carried it out. Any other status can come after it was, also from a proxy.

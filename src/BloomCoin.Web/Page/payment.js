@@ -1,6 +1,7 @@
 // Builds and signs payments as the bloom command does (spec/chain 4).
 import { get, post } from "./api.js";
 import { fromHex, toHex } from "./bytes.js";
+import { lacksInput } from "./order.js";
 import { price, UnitsPerBloom } from "./values.js";
 
 const FixedLength = 16, InputLength = 100, OutputLength = 40, SignatureLength = 64;
@@ -101,17 +102,31 @@ export function quote(order, funds, from, required) {
 }
 
 // Signs an order with the coins that are available now, and those that its conditions require. Joins small ones first, which needs no care:
-// that pays nobody else. Throws an error that says what is missing.
-export async function signOrder(key, order, pause, readConditions) {
+// that pays nobody else. Spends no coin of the key's recent transactions. Throws an error that says what is missing.
+export async function signOrder(key, order, pause, readConditions, recent = []) {
+  const isEarly = failure => ["Conflict", "NotRelayed"].includes(failure.outcome) || lacksInput(failure) || failure.isOverload;
+  const pauseIfEarly = failure => isEarly(failure) ? pause() : Promise.reject(failure);
+  let own = recent;
   for (const end = Date.now() + MaxWait; Date.now() < end;) {
     const { required, fault } = await readConditions();
     if (fault) throw new Error(fault);
     const funds = await get(`addresses/${key.address}/available`), { payment, join } = plan(order, funds, key.address, required);
     const mustWait = !required || (funds.waiting > 0 && (order.isAll || !payment));
+
+    // The node lacks a transaction if it offers one of its coins. One that it refuses for another reason may have a rival.
+    const chosen = new Set((payment ?? join)?.inputs.map(nameOf));
+    const lacked = own.find(hex => spentBy(fromHex(hex)).some(coin => chosen.has(coin)));
+    if (lacked) {
+      const failure = await post("transactions", { hex: lacked }).then(() => undefined, failure => failure);
+      if (failure?.status === 422 && !isEarly(failure)) own = own.filter(hex => hex !== lacked);
+      else await pause();
+      continue;
+    }
+
     if (payment && !mustWait) return complete(payment, key);
     if (!join && !mustWait) throw new Error(quote(order, funds, key.address, required).fault);
-    const pauseIfEarly = failure => ["Conflict", "NotRelayed"].includes(failure.outcome) ? pause() : Promise.reject(failure);
-    await (join ? post("transactions", { hex: await sign(join, key) }).catch(pauseIfEarly) : pause());
+    const hex = join && await sign(join, key);
+    await (hex ? post("transactions", { hex }).then(() => own = [...own, hex], pauseIfEarly) : pause());
   }
 
   throw new Error("Nothing was sent: your coins have waited a minute for the next block.");
@@ -139,7 +154,7 @@ const complete = async (payment, key) =>
   ({ hex: await sign(payment, key), txid: await txidOf(payment), amount: payment.amount, fee: payment.fee });
 
 // Returns the outputs that a signed transaction spends, as txid:index.
-function spentBy(bytes) {
+export function spentBy(bytes) {
   const view = new DataView(bytes.buffer);
   return Array.from({ length: view.getUint32(4, true) }, (_, input) => 8 + input * InputLength)
     .map(at => nameOf({ txid: toHex(bytes.subarray(at, at + 32)), index: view.getUint32(at + 32, true) }));

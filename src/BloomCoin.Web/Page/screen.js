@@ -193,7 +193,7 @@ export function fileLink(label, path, type, download) {
  * @param {string} txid
  */
 export function receiptButton(txid) {
-  const path = `transactions/${txid}/receipt`;
+  const path = `transactions/${txid}/receipt?wait=8`;   // this node may be a moment behind the one that has called it final
   const button = fileLink("Save the receipt", path, "application/json", `receipt-${txid.slice(0, 8)}.json`);
   Object.assign(button, { id: "receipt", className: "button", hidden: true });
   if (document.documentElement.dataset.votes === "true")

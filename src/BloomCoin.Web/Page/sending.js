@@ -1,9 +1,10 @@
 // Gives the state machine of order.js the node, the journal and the key.
 import { get, post } from "./api.js";
+import { fromHex } from "./bytes.js";
 import { nextChange } from "./changes.js";
 import * as journal from "./journal.js";
 import { pay, versionsOf } from "./order.js";
-import { raiseFee, signOrder } from "./payment.js";
+import { raiseFee, signOrder, spentBy } from "./payment.js";
 import { conditionsOf } from "./refunds.js";
 
 /**
@@ -31,6 +32,7 @@ export async function send({ id, payer, order, amount }, signer, report) {
     [wait, change] = [Math.min(LongestPause, 1.5 * wait), nextChange()];
   };
   const written = new Set();
+  const listOthers = async () => (await journal.listRecent(payer, facts.network)).filter(stored => stored.id !== id);
   const { signed, block } = await pay({
     entry: {
       read: async () => {
@@ -48,19 +50,24 @@ export async function send({ id, payer, order, amount }, signer, report) {
     sign: async () => {
       if (!signer) throw new Error("Another payment of your key has used the same coins first.");
       facts = { id, payer, order, network: (await get("network")).genesis, signedAt: Date.now() };
-      const one = await signOrder(signer, order, pause, () => conditionsOf(payer, order));
+      const recent = (await listOthers()).map(({ hex }) => hex);
+      const one = await signOrder(signer, order, pause, () => conditionsOf(payer, order), recent);
       if (one.amount > amount) throw new Error("More coins have arrived since the amount was shown.");
       return one;
     },
     raise: async cheap => signer && raiseFee(signer, order, cheap),
     submit: hex => post("transactions", { hex }),
+    parents: async hex => {
+      const makers = new Set(spentBy(fromHex(hex)).map(coin => coin.split(":")[0]));
+      return (await listOthers()).flatMap(versionsOf).filter(({ txid }) => makers.has(txid));
+    },
     find: txid => get(`transactions/${txid}`),
     pause,
     report,
   });
 
   // The payment is final even if this fails. The next visit then asks the node again.
-  const paid = { ...facts, ...signed, block };
+  const paid = { ...facts, ...signed, block, finalAt: Date.now() };
   await journal.exclusively(async () => {
     const stored = await journal.read(id);
     if (!stored || versionsOf(stored).some(({ txid }) => txid === paid.txid)) await journal.write(paid);

@@ -209,7 +209,7 @@ public sealed class ReadingLimitsTests(ProxiedNode node) : IClassFixture<Proxied
         var words = node.Prepare("export NETWORK --overwrite");
         var before = await File.ReadAllBytesAsync(node.FilePath);
         using var proxy = new ScriptedProxy(
-            async (number, uri, end) => number == 2 ? new(HttpStatusCode.BadGateway) : await node.Http.GetAsync(uri.PathAndQuery, end));
+            async (number, uri, end) => number == 2 ? new(HttpStatusCode.GatewayTimeout) : await node.Http.GetAsync(uri.PathAndQuery, end));
         Assert.Equal(2, (await proxy.Run(words)).Code);
         Assert.Equal(before, await File.ReadAllBytesAsync(node.FilePath));
         await File.WriteAllBytesAsync(node.FilePath, new byte[2 * node.Blocks.Length]);

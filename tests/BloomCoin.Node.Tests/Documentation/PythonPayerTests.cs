@@ -34,6 +34,7 @@ public sealed class PythonPayerTests
         foreach (var name in PayingScenario.Names)
         {
             scenario = new PayingScenario(name);
+            File.Delete(Path.Combine(folder.FullName, "payments.db"));   // all scenarios have the same coin
             var (code, lines) = await PythonPayer.Run(
                 new Uri(node.Urls.Single()), folder.FullName, [name, $"{key.Address}", "100"], WithoutPauses);
 
@@ -44,6 +45,46 @@ public sealed class PythonPayerTests
         }
 
         folder.Delete(recursive: true);
+    }
+
+    [Fact]
+    public async Task The_program_in_Python_signs_no_rival_at_a_node_that_lacks_its_last_payment_and_obeys_Retry_After()
+    {
+        using var key = PrivateKey.Generate();
+        var folder = StoreFolder.Create("bloom-python-");
+        KeyFile.Create(Path.Combine(folder.FullName, "my.key"), key);
+        var (submitted, known, isLimited) = (new List<Transaction>(), new List<Hash256>(), true);
+        await using var node = TestWebServer.Create();
+        node.Run(async context =>
+        {
+            var path = context.Request.Path.Value!.Split('/')[3..];
+            if (path is ["transactions"])
+            {
+                var hex = (await context.Request.ReadFromJsonAsync(ApiJson.Default.SignedTransaction))!.Hex!;
+                Assert.True(Transaction.TryParse(Convert.FromHexString(hex), out var transaction, out _));
+                submitted.Add(transaction);
+                known.Add(transaction.Id);
+            }
+
+            context.Response.Headers.RetryAfter = "7";
+            var coin = known.Count == 0 ? $"{new string('1', 64)}:0" : $"{known[^1]}:1";
+            var answer = isLimited ? Results.StatusCode(429)
+                : path is ["transactions", var txid] && !known.Contains(Hash256.Parse(txid)) ? Results.Problem(statusCode: 404)
+                : Results.Text($$"""{"block": {}, "fee_rate": 1, "outputs": [{"output": "{{coin}}", "amount": 1000}]}""");
+            isLimited = false;
+            await answer.ExecuteAsync(context);
+        });
+        await node.StartAsync();
+
+        const string PrintsPauses = "import time\ntime.sleep = lambda seconds: print('pause', seconds)\n";
+        var first = await PythonPayer.Run(new Uri(node.Urls.Single()), folder.FullName, ["first", $"{key.Address}", "100"], PrintsPauses);
+        known.Clear();
+        var second = await PythonPayer.Run(new Uri(node.Urls.Single()), folder.FullName, ["second", $"{key.Address}", "100"], PrintsPauses);
+        folder.Delete(recursive: true);
+
+        Assert.Contains("pause 7", first.Lines, StringComparison.Ordinal);
+        Assert.Equal((0, 0, 3), (first.Code, second.Code, submitted.Count));
+        Assert.Equal((submitted[0].Id, submitted[0].Id), (submitted[1].Id, submitted[2].Inputs[0].Spends.TxId));
     }
 
     private static async Task Answer(HttpContext context, PayingScenario scenario)

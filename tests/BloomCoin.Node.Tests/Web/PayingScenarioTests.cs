@@ -59,6 +59,48 @@ public sealed class PayingScenarioTests
         }
         """;
 
+    /// <summary>
+    /// Pays two orders with the page's journal. A rate limit turns the first requests away. The second order reads its coins from a node
+    /// that lacks the first payment, and submits to another such node. Returns the submissions.
+    /// </summary>
+    private const string PayTwice = """
+        async () => {
+          const { send } = await import("/sending.js"), { spentBy } = await import("/payment.js");
+          const { fromHex } = await import("/bytes.js"), me = "a".repeat(64), coin = `${"1".repeat(64)}:0`, log = [], known = new Set();
+          window.setTimeout = (run, delay) => delay < 20_000 && queueMicrotask(run);
+          let first, limits = [429, 503, 503, 503, 503], isAtThirdNode = false;
+          const json = (body, status = 200) => new Response(JSON.stringify({ status, detail: "no", ...body }), { status });
+          window.fetch = async (path, { body }) => {
+            if (limits.length > 0) return new Response("", { status: limits.shift() });
+            if (path.endsWith("network")) return json({ genesis: "9" });
+            if (path.endsWith("available"))
+              return json({ available: 1000, outputs: [{ output: known.has(coin) ? `${first.txid}:1` : coin, amount: 1000 }] });
+            if (!body) return json({ block: { height: 1 } });
+            const { hex } = JSON.parse(body), [spent] = spentBy(fromHex(hex));
+            log.push(spent !== coin ? "child" : !first || hex === first.hex ? "parent" : "rival");
+            if (spent !== coin && !isAtThirdNode) isAtThirdNode = known.delete(coin);
+            if (spent !== coin && !known.has(coin)) return json({ outcome: "Invalid", cause: "missing_input" }, 422);
+            known.add(spent);
+            return json({});
+          };
+          const signer = { address: me, sign: async () => new Uint8Array(64) }, outputs = [{ address: "b".repeat(64), amount: 100 }];
+          const payOrder = id => send({ id, payer: me, order: { payees: outputs, outputs }, amount: 100n }, signer, () => {});
+          first = (await payOrder("first")).paid;
+          known.clear();
+          await payOrder("second");
+          return log.join(" ");
+        }
+        """;
+
+    [Fact]
+    public async Task The_page_signs_no_rival_of_its_last_payment_and_gives_a_node_the_parent_that_it_lacks()
+    {
+        await using var server = await Serve(() => throw new InvalidOperationException("no scenario is played"));
+        await using var browser = await Browser.Open(400, 300);
+        await browser.Page.GotoAsync(server.Urls.Single());
+        Assert.Equal("parent parent child parent child", await browser.Page.EvaluateAsync<string>(PayTwice));
+    }
+
     [Fact]
     public async Task Every_scenario_pays_at_most_once_also_with_a_reload_at_every_request()
     {

@@ -17,6 +17,9 @@ public static class ReceiptCommand
 
     private const string Example = "bloom receipt 4f3c5cfd1ee64b0df4cbb7d2f0d49c0ce3b9c2d3a5e6f7081920a1b2c3d4e5f6";
 
+    /// <summary>How many seconds the node may wait for a payment that another node has just called final.</summary>
+    private const int Wait = 3;
+
     public static Command Create(CommandContext context, NodeOption node)
     {
         var txid = new Argument<Hash256>("TXID")
@@ -27,7 +30,7 @@ public static class ReceiptCommand
         var command = new Verb("receipt", Description, Example) { txid, new JsonOption("Changes nothing: a receipt is always JSON.") };
         command.SetAction((parsed, cancellation) => NodeCommand.Run(context, node, parsed, async api =>
         {
-            var receipt = await api.Get($"transactions/{parsed.GetValue(txid)}/receipt", ApiJson.Default.Receipt, cancellation);
+            var receipt = await api.Get($"transactions/{parsed.GetValue(txid)}/receipt?wait={Wait}", ApiJson.Default.Receipt, cancellation);
             return context.Show(JsonSerializer.Serialize(receipt, ApiJson.Indented.Receipt));
         }, cancellation));
         return command;

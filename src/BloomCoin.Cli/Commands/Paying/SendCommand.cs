@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Net;
 using BloomCoin.Chain;
 using BloomCoin.Cli.Commands.Accounts;
 using BloomCoin.Cli.Commands.Network;
@@ -6,6 +7,7 @@ using BloomCoin.Cli.Commands.Peers;
 using BloomCoin.Cli.Commands.Queries;
 using BloomCoin.Cli.Http;
 using BloomCoin.Cli.Terminal;
+using BloomCoin.Wallet.Reading;
 
 namespace BloomCoin.Cli.Commands.Paying;
 
@@ -23,8 +25,7 @@ public static class SendCommand
     /// <summary>The most transactions in one request, and the most bytes of them.</summary>
     private const int MaxBatch = 1000, MaxBatchBytes = 4_000_000;
 
-    /// <summary>How often a batch is offered to a node that other bulk senders keep busy.</summary>
-    private const int MaxAttempts = 30;
+    private static readonly AddedField<SubmissionFacts> Cause = new(RefusalCause.Field);
 
     public static Command Create(CommandContext context, NodeOption node)
     {
@@ -58,7 +59,7 @@ public static class SendCommand
 
     private static async Task<int> Send(CommandContext context, NodeApi node, Transaction transaction, CancellationToken cancellation)
     {
-        var submitted = await node.Submit(transaction, cancellation);
+        var submitted = await SubmitOne(node, transaction, cancellation);
         context.Report($"sent: txid {submitted.Txid}", sheet =>
         {
             sheet.Add("txid", submitted.Txid);
@@ -117,29 +118,41 @@ public static class SendCommand
     private static async Task<IReadOnlyList<SubmissionFacts>> Submit(NodeApi node, Transaction[] batch, CancellationToken cancellation)
     {
         var hex = new SignedTransactions(Array.ConvertAll(batch, one => Convert.ToHexStringLower(one.Bytes.Span)));
-        for (var attempt = 1; ; attempt++)
+        var request = NodeRequest.Submit("transactions/batch", hex, ApiJson.Default.SignedTransactions) with { WaitsForInputs = true };
+        (IReadOnlyList<SubmissionFacts> Results, NodeException? Refusal) last = ([], null);
+        try
         {
-            try
+            return (await node.Reader.Read(request, Cause.KeepIn(ApiJson.Default.SubmittedListFacts), Check, cancellation)).Transactions;
+        }
+        catch (NodeException refusal) when (refusal == last.Refusal)
+        {
+            return last.Results;
+        }
+
+        // The reader repeats a batch that lacks an input, and knows whether an earlier attempt may have been accepted.
+        void Check(SubmittedListFacts answer)
+        {
+            var rejected = answer.Transactions.Where(result => result.Detail is not null).ToList();
+            if ((rejected.Find(result => Cause.Find(result) == RefusalCause.MissingInput) ?? rejected.FirstOrDefault()) is not { } first)
+                return;
+            last = (answer.Transactions, new($"transaction {first.Txid} was rejected: {first.Detail}")
             {
-                var answer = await node.Post(
-                    "transactions/batch", hex, ApiJson.Default.SignedTransactions, ApiJson.Default.SubmittedListFacts, cancellation);
-                return answer.Transactions;
-            }
-            catch (NodeException busy) when (busy.RetryAfter is { } pause && attempt < MaxAttempts
-                && busy.Message.StartsWith("the node is busy", StringComparison.Ordinal))
-            {
-                if (attempt == 1) node.OnNote?.Invoke("the node is busy; trying again");
-                await Task.Delay(pause, node.Reader.Time, cancellation);
-            }
+                Status = HttpStatusCode.UnprocessableEntity,
+                Cause = Cause.Find(first),
+            });
+            throw last.Refusal;
         }
     }
+
+    private static Task<SubmittedFacts> SubmitOne(NodeApi node, Transaction transaction, CancellationToken cancellation) =>
+        node.Reader.Read(NodeRequest.Submit(transaction) with { WaitsForInputs = true }, ApiJson.Default.SubmittedFacts, cancellation);
 
     /// <summary>Submits one transaction, which needs no token, and answers as a batch does.</summary>
     private static async Task<SubmissionFacts> Submit(NodeApi node, Transaction transaction, CancellationToken cancellation)
     {
         try
         {
-            var submitted = await node.Submit(transaction, cancellation);
+            var submitted = await SubmitOne(node, transaction, cancellation);
             return new SubmissionFacts(submitted.Txid, "Accepted", submitted.Height, Detail: null);
         }
         catch (NodeException rejected) when (rejected.Outcome is { } outcome)

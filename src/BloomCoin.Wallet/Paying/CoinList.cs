@@ -1,0 +1,56 @@
+using BloomCoin.Chain;
+using BloomCoin.Keys;
+
+namespace BloomCoin.Wallet.Paying;
+
+/// <summary>One answer of a node about the coins of a key. The node may lack the wallet's latest payments.</summary>
+internal sealed class CoinList
+{
+    /// <summary>How many coins are tried first. Choosing among all 999 takes longer than the rest of a payment.</summary>
+    private const int Few = 16;
+
+    private readonly OwnPayments _own;
+    private readonly HashSet<OutPoint> _listed;
+    private readonly bool _isWhole;
+
+    public CoinList(AvailableFacts facts, OwnPayments own)
+    {
+        (Facts, _own, Coins) = (facts, own, [.. facts.Outputs.Select(Funds.Convert)]);
+        _listed = [.. Coins.Select(coin => coin.Output)];
+        _isWhole = Coins.Count < Payment.MaxInputs;
+    }
+
+    /// <summary>The answer as it came.</summary>
+    public AvailableFacts Facts { get; }
+
+    /// <summary>The outputs of <see cref="Facts"/>, largest first.</summary>
+    public IReadOnlyList<SpendableCoin> Coins { get; }
+
+    /// <summary>Whether a node has reported a greater height a moment ago.</summary>
+    public bool IsBehind { get; init; }
+
+    /// <summary>Returns the answer without the coins that the wallet has spent.</summary>
+    public AvailableFacts Unspent()
+    {
+        var isSpent = Enumerable.Range(0, Coins.Count).ToLookup(at => _own.Spends(Coins[at].Output), at => Facts.Outputs[at]);
+        var available = Facts.Available - Math.Min(Facts.Available, Sum(isSpent[true]));
+        return Facts with { Outputs = [.. isSpent[false]], Available = available };
+    }
+
+    /// <summary>Returns a few coins that the wallet has not spent: the largest confirmed ones, and then pending ones.</summary>
+    public AvailableFacts FewUnspent()
+    {
+        List<AvailableOutputFacts> few = [.. Unspent(isPending: false).Concat(Unspent(isPending: true)).Take(Few)];
+        return Facts with { Outputs = few, Available = Sum(few) };
+
+        IEnumerable<AvailableOutputFacts> Unspent(bool isPending) =>
+            Facts.Outputs.Where((output, at) => output.Pending == isPending && !_own.Spends(Coins[at].Output));
+    }
+
+    /// <summary>Returns whether a coin is not listed, although it is large enough and cannot be waiting for a block.</summary>
+    public bool Lacks(SpendableCoin coin) =>
+        !_listed.Contains(coin.Output) && (_isWhole || coin.Amount > Coins[^1].Amount) && coin.Amount > Facts.Waiting;
+
+    private static ulong Sum(IEnumerable<AvailableOutputFacts> outputs) =>
+        ulong.CreateSaturating(outputs.Aggregate(UInt128.Zero, (sum, output) => sum + output.Amount));
+}

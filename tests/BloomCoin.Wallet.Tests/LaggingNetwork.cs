@@ -1,0 +1,274 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using BloomCoin.Chain;
+
+namespace BloomCoin.Wallet.Tests;
+
+/// <summary>
+/// Three sealers in memory behind one name. Each request goes to a random one, and each hears of payments and blocks after a random time.
+/// </summary>
+/// <remarks>A block is final at a node that has the next one.</remarks>
+internal sealed class LaggingNetwork
+{
+    private const int MaxAncestors = 25;
+
+    private readonly Random _random;
+    private readonly SimulatedTime _time;
+    private readonly Node[] _nodes;
+    private readonly Dictionary<Hash256, (Transaction Transaction, int Height)> _confirmed = [];
+    private readonly Dictionary<OutPoint, int> _spentAt = [];
+    private int _height = 1;
+
+    /// <param name="random">Decides the faults and the delays.</param>
+    /// <param name="time">The clock.</param>
+    /// <param name="owner">Who has coins from the start.</param>
+    /// <param name="coins">Their amounts.</param>
+    public LaggingNetwork(Random random, SimulatedTime time, Hash256 owner, IEnumerable<ulong> coins)
+    {
+        (_random, _time, _nodes) = (random, time, [new(this), new(this), new(this)]);
+        var funding = Transaction.Create(
+            [new(TestBlocks.Somewhere(1), default)], [.. coins.Select(one => new TransactionOutput(one, owner))]);
+        _confirmed[funding.Id] = (funding, 0);
+        time.After(TimeSpan.FromMilliseconds(200), Seal);
+    }
+
+    /// <summary>The most milliseconds after which a node hears of a payment or a block.</summary>
+    public int LongestLag { get; init; }
+
+    public int BlockMilliseconds { get; init; } = 200;
+
+    /// <summary>The share of the requests that fail, in percent.</summary>
+    public int Failures { get; set; }
+
+    /// <summary>Whether a node sometimes loses its pending payments before it has passed them on.</summary>
+    public bool LosesPayments { get; init; }
+
+    /// <summary>Whether refusals name their cause, as they do since version 0.12.0.</summary>
+    public bool NamesCauses { get; init; } = true;
+
+    /// <summary>The transactions that were submitted although an accepted one spends the same coin.</summary>
+    public int Rivals { get; private set; }
+
+    /// <summary>How often the coins of an address were read.</summary>
+    public int CoinReads { get; private set; }
+
+    /// <summary>Runs when a transaction arrives at a node.</summary>
+    public Action<Transaction>? OnSubmission { get; set; }
+
+    private Dictionary<OutPoint, Hash256> Accepted { get; } = [];
+
+    public NodeApi Connect() => new(new Uri("http://127.0.0.1/"), token: null, _time, new Balancer(this));
+
+    /// <summary>Returns the amounts of all outputs in blocks that have paid an address.</summary>
+    public IEnumerable<ulong> PaidTo(Hash256 address) => _confirmed.Values.SelectMany(one => one.Transaction.Outputs)
+        .Where(output => output.Address == address).Select(output => output.Amount).Order();
+
+    private static IEnumerable<OutPoint> InputsOf(Transaction transaction) => transaction.Inputs.Select(input => input.Spends);
+
+    private static HttpResponseMessage Json<T>(T value, JsonTypeInfo<T> type) => new() { Content = JsonContent.Create(value, type) };
+
+    private static HttpResponseMessage Problem(int status, ProblemFacts problem) => new((HttpStatusCode)status)
+    {
+        Content = new StringContent(JsonSerializer.Serialize(problem, ApiJson.Default.ProblemFacts), null, "application/problem+json"),
+    };
+
+    private static HttpResponseMessage Problem(int status, string detail) =>
+        Problem(status, new ProblemFacts(status, "", detail, 0, null, null));
+
+    private HttpResponseMessage WithCause(HttpResponseMessage answer, string cause)
+    {
+        if (NamesCauses) answer.Headers.Add("Bloom-Cause", cause);
+        return answer;
+    }
+
+    private void Spread(Action<Node> arrive)
+    {
+        foreach (var node in _nodes) _time.After(TimeSpan.FromMilliseconds(_random.Next(LongestLag + 1)), () => arrive(node));
+    }
+
+    private void Seal()
+    {
+        var sealer = _nodes[_random.Next(_nodes.Length)];
+        sealer.Reach(_height);
+        var height = ++_height;
+        foreach (var transaction in sealer.Pool.Values)
+        {
+            _confirmed.Add(transaction.Id, (transaction, height));
+            foreach (var input in InputsOf(transaction)) _spentAt.Add(input, height);
+        }
+
+        sealer.Reach(height);
+        Spread(node => node.Reach(height));
+        if (LosesPayments && _random.Next(8) == 0) _nodes[_random.Next(_nodes.Length)].Lose();
+        _time.After(TimeSpan.FromMilliseconds(BlockMilliseconds), Seal);
+    }
+
+    private HttpResponseMessage Answer(string[] path, Transaction? submitted)
+    {
+        var (node, fault) = (_nodes[_random.Next(_nodes.Length)], _random.Next(100) < Failures ? _random.Next(7) : -1);
+        if (fault < 4 && fault >= 0) return Fail(fault);
+        var answer = submitted is null ? node.Get(path) : node.Submit(submitted);
+        if (fault < 0) return answer;
+        answer.Dispose();
+        return Fail(fault);
+    }
+
+    /// <summary>The first four failures come before the node has the request, and the others after it has carried it out.</summary>
+    private HttpResponseMessage Fail(int kind) => kind switch
+    {
+        0 => new(HttpStatusCode.TooManyRequests),
+        1 or 4 => new(HttpStatusCode.ServiceUnavailable),
+        2 => WithCause(Problem(503, "the node is busy and has not carried out the request; repeat it"), "busy"),
+        3 or 5 => throw new HttpRequestException("the connection was reset"),
+        _ => new(HttpStatusCode.GatewayTimeout),
+    };
+
+    private sealed class Node(LaggingNetwork network)
+    {
+        /// <summary>The transactions of other nodes that this one could not accept yet.</summary>
+        private readonly List<Transaction> _relayed = [];
+
+        private int _height = 1;
+
+        /// <summary>Parents come before their children.</summary>
+        public OrderedDictionary<Hash256, Transaction> Pool { get; } = [];
+
+        public void Reach(int height)
+        {
+            _height = Math.Max(_height, height);
+            foreach (var one in Pool.Values.ToList())
+            {
+                if (InputsOf(one).Any(input => RivalOf(input) is not null || Find(input.TxId) is null)) Pool.Remove(one.Id);
+            }
+
+            AdmitRelayed();
+        }
+
+        public void Lose()
+        {
+            Pool.Clear();
+            _relayed.Clear();
+        }
+
+        public HttpResponseMessage Submit(Transaction transaction)
+        {
+            network.OnSubmission?.Invoke(transaction);
+            if (InputsOf(transaction).Any(input => network.Accepted.GetValueOrDefault(input, transaction.Id) != transaction.Id))
+                network.Rivals++;
+            if (Judge(transaction) is var (outcome, rival))
+            {
+                var problem = new ProblemFacts(422, "", outcome, outcome == "Invalid" ? 6 : 0, outcome, null) { Rival = rival };
+                var answer = Problem(422, problem);
+                return (outcome, rival) is ("Invalid", null) ? network.WithCause(answer, "missing_input") : answer;
+            }
+
+            if (Find(transaction.Id) is null)
+            {
+                Pool.Add(transaction.Id, transaction);
+                foreach (var input in InputsOf(transaction)) network.Accepted[input] = transaction.Id;
+                network.Spread(node =>
+                {
+                    if (Find(transaction.Id) is not null) node._relayed.Add(transaction);
+                    node.AdmitRelayed();
+                });
+            }
+
+            return Json(new SubmittedFacts($"{transaction.Id}", WasHeld: false, null), ApiJson.Default.SubmittedFacts);
+        }
+
+        public HttpResponseMessage Get(string[] path)
+        {
+            var known = path is ["transactions", var txid, ..] ? Find(Hash256.Parse(txid)) : null;
+            var block = known is not null && network._confirmed.TryGetValue(known.Id, out var place) ? BlockAt(place.Height) : null;
+            return path switch
+            {
+                ["network"] => Json(
+                    new NetworkFacts("model", $"{TestBlocks.Genesis.Hash}", "", 1, new(0, [], 2) { Quorum = 2 }, [], []),
+                    ApiJson.Default.NetworkFacts),
+                ["addresses", var address, "available"] => Json(ListCoins(Hash256.Parse(address)), ApiJson.Default.AvailableFacts),
+                ["transactions", _] when known is not null => Json(
+                    new FoundTransactionFacts(new($"{known.Id}", 0, false, [], [], 0, 0), block), ApiJson.Default.FoundTransactionFacts),
+                ["transactions", _, "raw"] when known is not null => new()
+                {
+                    Content = new ReadOnlyMemoryContent(known.Bytes) { Headers = { ContentType = new("application/octet-stream") } },
+                },
+                ["transactions", _, "receipt"] when block?.IsFinal() == true =>
+                    Json(new Receipt("", $"{known!.Id}", 0, [], [], block.Height, []), ApiJson.Default.Receipt),
+                ["transactions", ..] => Problem(404, "the node does not have this"),
+                _ => throw new InvalidOperationException($"{string.Join('/', path)} is not expected"),
+            };
+        }
+
+        private BlockPlaceFacts? BlockAt(int height) =>
+            height > _height ? null : new(height, $"{height:x64}", new ConfirmationFacts(height < _height ? 2 : 1, 3, 2));
+
+        private BlockPlaceFacts? RivalOf(OutPoint input) => network._spentAt.TryGetValue(input, out var height) ? BlockAt(height) : null;
+
+        private Transaction? Find(Hash256 txid) => network._confirmed.TryGetValue(txid, out var one) && one.Height <= _height
+            ? one.Transaction
+            : Pool.GetValueOrDefault(txid);
+
+        private (string Outcome, BlockPlaceFacts? Rival)? Judge(Transaction transaction)
+        {
+            var inputs = InputsOf(transaction).ToList();
+            return Find(transaction.Id) is not null ? null
+                : inputs.Select(RivalOf).FirstOrDefault(block => block is not null) is { } rival ? ("Invalid", rival)
+                : inputs.Exists(input => Find(input.TxId) is null) ? ("Invalid", null)
+                : Pool.Values.SelectMany(InputsOf).Any(inputs.Contains) ? ("Conflict", null)
+                : Depth(transaction) > MaxAncestors ? ("NotRelayed", null)
+                : null;
+        }
+
+        private int Depth(Transaction transaction) => InputsOf(transaction).Select(input => input.TxId).Distinct()
+            .Max(txid => Pool.TryGetValue(txid, out var parent) ? 1 + Depth(parent) : 0);
+
+        private void AdmitRelayed()
+        {
+            _relayed.RemoveAll(one => Find(one.Id) is not null || Judge(one) is (_, not null));
+            while (_relayed.Find(one => Judge(one) is null) is { } valid)
+            {
+                _relayed.Remove(valid);
+                if (Find(valid.Id) is null) Pool.Add(valid.Id, valid);
+            }
+        }
+
+        private AvailableFacts ListCoins(Hash256 address)
+        {
+            network.CoinReads++;
+            var spent = Pool.Values.SelectMany(InputsOf).ToHashSet();
+            var coins = (
+                from maker in network._confirmed.Values.Where(one => one.Height <= _height).Select(one => one.Transaction)
+                    .Concat(Pool.Values)
+                from output in maker.Outputs.Index()
+                let place = new OutPoint(maker.Id, (uint)output.Index)
+                where output.Item.Address == address && RivalOf(place) is null && !spent.Contains(place)
+                let isPending = Pool.ContainsKey(maker.Id)
+                orderby output.Item.Amount descending
+                select (Facts: new AvailableOutputFacts($"{place}", output.Item.Amount, isPending),
+                    Waits: isPending && Depth(maker) >= MaxAncestors))
+                .ToLookup(coin => coin.Waits, coin => coin.Facts);
+            return new($"{address}", _height, Sum(coins[false]), 0, Sum(coins[true]), [.. coins[false].Take(999)]) { FeeRate = 1 };
+
+            static ulong Sum(IEnumerable<AvailableOutputFacts> some) => some.Aggregate(0ul, (sum, coin) => sum + coin.Amount);
+        }
+    }
+
+    private sealed class Balancer(LaggingNetwork network) : HttpMessageHandler
+    {
+        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            Transaction? submitted = null;
+            if (request.Content is JsonContent { Value: SignedTransaction { Hex: { } hex } })
+                Assert.True(Transaction.TryParse(Convert.FromHexString(hex), out submitted, out _));
+            await Travel(cancellationToken).ConfigureAwait(false);
+            var answer = network.Answer(request.RequestUri!.AbsolutePath.Split('/')[3..], submitted);
+            await Travel(cancellationToken).ConfigureAwait(false);
+            return answer;
+        }
+
+        private Task Travel(CancellationToken cancellation) =>
+            Task.Delay(TimeSpan.FromMilliseconds(1 + network._random.Next(3)), network._time, cancellation);
+    }
+}

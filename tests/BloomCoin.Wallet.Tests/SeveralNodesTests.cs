@@ -1,0 +1,185 @@
+using BloomCoin.Chain;
+using BloomCoin.Keys;
+
+namespace BloomCoin.Wallet.Tests;
+
+/// <summary>The wallet behind a balancer, whose nodes are a moment behind each other (spec/payments 4).</summary>
+public sealed class SeveralNodesTests : IDisposable
+{
+    private const ulong Coin = 100_000_000;
+
+    /// <summary>The seeds of each search. BLOOM_TEST_SEED selects others.</summary>
+    private static readonly int[] Seeds =
+        [.. Enumerable.Range(1000 * (int.TryParse(Environment.GetEnvironmentVariable("BLOOM_TEST_SEED"), out var seed) ? seed : 0), 24)];
+
+    private readonly PrivateKey _key = TestBlocks.VectorKey(0);
+
+    public void Dispose() => _key.Dispose();
+
+    [Fact]
+    public void One_program_signs_no_rival_and_is_never_refused_and_each_Send_that_returns_is_paid() => Search((random, time) =>
+    {
+        var (network, orders) = (Create(random, time, losesPayments: false), 40);
+        using var node = network.Connect();
+        using var wallet = new BloomWallet(node, _key, new MemoryJournal());
+        time.Run(async () =>
+        {
+            await ForEach(orders, atOnce: random.GetItems([1, 10, 40], 1)[0], async number =>
+            {
+                var (id, order, waits) = ($"{number}", new WalletOrder(new Payee(TestBlocks.Bob, (ulong)number)), random.Next(3) == 0);
+                var payout = await UntilAnswered(() => waits ? wallet.Pay(id, order) : wallet.Send(id, order, TimeSpan.Zero));
+                Assert.True(!waits || payout.Receipt is not null, payout.Parts[0].WhyNoReceipt);
+            });
+            await Task.Delay(TimeSpan.FromSeconds(30), time);
+        });
+        Assert.Equal(Amounts(orders), network.PaidTo(TestBlocks.Bob));
+        Assert.Equal(0, network.Rivals);
+    });
+
+    [Fact]   // each id is paid by two of them at once
+    public void Programs_that_are_killed_pay_each_id_once_at_nodes_that_lose_payments() => Search((random, time) =>
+    {
+        var (network, journal, orders) = (Create(random, time, losesPayments: true), new FailingJournal(random), 12);
+        using var node = network.Connect();
+        BloomWallet[] wallets = [.. Enumerable.Range(0, 3).Select(_ => new BloomWallet(node, _key, journal))];
+        network.OnSubmission = transaction => Assert.True(journal.Allows(transaction), "a transaction is sent that its id does not have");
+        time.Run(async () =>
+        {
+            await ForEach(2 * orders, atOnce: 8, async call =>
+            {
+                for (var number = (call + 1) / 2; ;)
+                {
+                    var life = TimeSpan.FromMilliseconds(random.Next(2) == 0 ? random.Next(60) : 60_000);
+                    using var kill = new CancellationTokenSource(life, time);
+                    var failure = await Record.ExceptionAsync(
+                        () => wallets[random.Next(wallets.Length)].Pay($"{number}", new Payee(TestBlocks.Bob, (ulong)number), kill.Token));
+                    if (failure is null) return;
+                    Assert.True(failure is NodeException or OperationCanceledException or IOException, $"{failure}");
+                }
+            });
+            await Task.Delay(TimeSpan.FromSeconds(30), time);
+        });
+        Assert.Equal(Amounts(orders), network.PaidTo(TestBlocks.Bob));
+        Array.ForEach(wallets, wallet => wallet.Dispose());
+    });
+
+    [Theory, InlineData(1), InlineData(2400)]   // the small coins are joined first
+    public void A_table_of_several_transactions_is_paid_with_all_receipts(int coins)
+    {
+        var time = new SimulatedTime();
+        var network = new LaggingNetwork(new(coins), time, _key.Address, Enumerable.Repeat(2400 * Coin / (ulong)coins, coins))
+        {
+            LongestLag = 500,
+        };
+        using var node = network.Connect();
+        using var wallet = new BloomWallet(node, _key, new MemoryJournal());
+        var amounts = Amounts(1100).Select(amount => amount == 1100 ? 2300 * Coin : amount).ToList();
+        time.Run(async () =>
+        {
+            var payout = await wallet.Pay("payroll", new WalletOrder(amounts.Select(one => new Payee(TestBlocks.Bob, one, new('x', 128)))));
+            Assert.All(payout.Parts, part => Assert.NotNull(part.Receipt));
+        });
+        Assert.Equal(amounts, network.PaidTo(TestBlocks.Bob));
+        Assert.Equal(0, network.Rivals);
+    }
+
+    [Fact]
+    public void A_balance_that_is_too_low_is_refused_before_the_nodes_agree() => Search((random, time) =>
+    {
+        var network = new LaggingNetwork(random, time, _key.Address, [10 * Coin]) { LongestLag = 30_000, BlockMilliseconds = 30_000 };
+        using var node = network.Connect();
+        using var wallet = new BloomWallet(node, _key, new MemoryJournal());
+        time.Run(async () =>
+        {
+            await wallet.Send("first", new WalletOrder(new Payee(TestBlocks.Bob, 6 * Coin)), TimeSpan.Zero);
+            foreach (var coins in (ulong[])[11, 5])
+            {
+                var payee = new Payee(TestBlocks.Bob, coins * Coin);
+                var refusal = await Assert.ThrowsAsync<PaymentException>(() => wallet.Pay("second", payee));
+                Assert.Equal(PaymentFailure.Refused, refusal.Failure);
+                Assert.InRange(time.GetElapsedTime(0).TotalSeconds, 0, 5);
+            }
+        });
+    });
+
+    [Fact]
+    public void Orders_that_wait_together_share_one_read_of_the_coins()
+    {
+        var time = new SimulatedTime();
+        var network = new LaggingNetwork(new(1), time, _key.Address, Enumerable.Repeat(Coin, 200));
+        using var node = network.Connect();
+        using var wallet = new BloomWallet(node, _key, new MemoryJournal());
+        time.Run(() => ForEach(100, atOnce: 100, number => wallet.Pay($"{number}", new Payee(TestBlocks.Bob, (ulong)number))));
+        Assert.Equal(Amounts(100), network.PaidTo(TestBlocks.Bob));
+        Assert.InRange(network.CoinReads, 1, 4);
+    }
+
+    private static IEnumerable<ulong> Amounts(int orders) => Enumerable.Range(1, orders).Select(number => (ulong)number);
+
+    private static void Search(Action<Random, SimulatedTime> run)
+    {
+        var failures = Seeds.Select(seed => (Seed: seed, Failure: Record.Exception(() => run(new(seed), new()))))
+            .Where(one => one.Failure is not null)
+            .Select(one => $"seed {one.Seed}: {one.Failure!.Message.ReplaceLineEndings(" ")}").ToList();
+        Assert.True(failures.Count == 0, $"{failures.Count} of {Seeds.Length} seeds fail\n{string.Join('\n', failures)}");
+    }
+
+    /// <summary>Runs work for the numbers from 1 on.</summary>
+    private static Task ForEach(int count, int atOnce, Func<int, Task> work)
+    {
+        var next = 0;
+        return Task.WhenAll(Enumerable.Range(0, atOnce).Select(async _ =>
+        {
+            while (next < count) await work(++next);
+        }));
+    }
+
+    /// <summary>Repeats a call that has found no node, and so has stored nothing.</summary>
+    private static async Task<Payout> UntilAnswered(Func<Task<Payout>> call)
+    {
+        while (true)
+        {
+            try
+            {
+                return await call();
+            }
+            catch (NodeException failure) when (failure.Message.Contains("reset", StringComparison.Ordinal)
+                || failure.Message.Contains("504", StringComparison.Ordinal))
+            {
+                // 429 and 503 must not end a call
+            }
+        }
+    }
+
+    private LaggingNetwork Create(Random random, SimulatedTime time, bool losesPayments) =>
+        new(random, time, _key.Address, Enumerable.Repeat(Coin, random.GetItems([1, 1, 3, 50], 1)[0]))
+        {
+            LongestLag = random.GetItems([10, 80, 500, 3000], 1)[0],
+            BlockMilliseconds = random.GetItems([200, 2000], 1)[0],
+            Failures = random.GetItems([0, 2, 8], 1)[0],
+            NamesCauses = random.Next(2) == 0,
+            LosesPayments = losesPayments,
+        };
+
+    /// <summary>A journal whose writes sometimes fail, before or after they are durable.</summary>
+    private sealed class FailingJournal(Random random) : IPaymentJournal
+    {
+        private readonly MemoryJournal _entries = new();
+        private readonly HashSet<string> _signed = [];
+
+        /// <summary>Returns whether a transaction was stored by its own id, and not only as the parent of another one.</summary>
+        public bool Allows(Transaction transaction) => _signed.Contains(Convert.ToHexStringLower(transaction.Bytes.Span));
+
+        public Task<IReadOnlyList<string>> Read(string id, CancellationToken cancellation) => _entries.Read(id, cancellation);
+
+        public async Task<bool> TryAppend(string id, int number, string entry, CancellationToken cancellation)
+        {
+            await Task.Yield();
+            var fault = random.Next(20);
+            if (fault == 0) throw new IOException("the disk fails");
+            if (!await _entries.TryAppend(id, number, entry, cancellation)) return false;
+            _signed.Add(entry.Split(' ')[^1]);
+            return fault == 1 ? throw new IOException("the disk fails") : true;
+        }
+    }
+}
