@@ -14,7 +14,7 @@ internal sealed class Deployment : IAsyncDisposable
     /// <summary>The setting with which a node takes peers on this machine for strangers.</summary>
     public const string Untrusting = "--Bloom:Gateway:Trusted=";
 
-    private const string Token = "the token of the benchmark";
+    public const string Token = "the token of the benchmark";
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("bloom-bench-");
     private readonly PrivateKey[] _keys;

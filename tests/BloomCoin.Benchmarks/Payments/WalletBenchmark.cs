@@ -6,8 +6,12 @@ using BloomCoin.Wallet;
 
 namespace BloomCoin.Benchmarks.Payments;
 
-/// <summary>Measures what one key can pay through Orleans, until it is final, at one sealer with blocks of 2 s.</summary>
-/// <remarks>The baseline of joining is an order with a fixed fee, for which the wallet joins 999 coins at a time, as 0.5.0 did.</remarks>
+/// <summary>Measures what one key can pay until it is final, at one sealer.</summary>
+/// <remarks>
+/// BLOOM_BENCH_PARTS selects "http", with fast blocks, or "orleans", with blocks of 2 s. BLOOM_BENCH_BASELINE names the BloomCoin.Node.dll
+/// of an earlier release, whose wallet then pays at the same node. The baseline of joining is an order with a fixed fee, for which the
+/// wallet joins 999 coins at a time, as 0.5.0 did.
+/// </remarks>
 internal static class WalletBenchmark
 {
     private const ulong Coin = Constants.UnitsPerBloom;
@@ -15,6 +19,46 @@ internal static class WalletBenchmark
     private static readonly int Orders = Sizes.Limit(200, 2), Payees = Sizes.Payments(2000), SmallCoins = Sizes.Coins(60_000);
 
     public static async Task Run()
+    {
+        var parts = (Environment.GetEnvironmentVariable("BLOOM_BENCH_PARTS") ?? "http,orleans").Split(',');
+        if (parts.Contains("http")) await OverHttp();
+        if (parts.Contains("orleans")) await ThroughOrleans();
+    }
+
+    private static async Task OverHttp()
+    {
+        await using var network = await Deployment.OnSqlite(new(Sealers: 1, MinBlockTimeMs: 200));
+        var node = new Uri(network.Entries[0].Api(""), "/");
+        var baseline = Environment.GetEnvironmentVariable("BLOOM_BENCH_BASELINE") is { } program
+            ? OneKeyLoad.WithLibrariesIn(Path.GetDirectoryName(Path.GetFullPath(program))!)
+            : null;
+        using var api = new NodeApi(node, Deployment.Token, TimeProvider.System);
+        using var funding = new BloomWallet(api, network.Payers.Treasury, new MemoryJournal());
+        var orders = Sizes.Limit(400, 2);
+        await Compare(coins: 200, Sizes.Limit(2 * OneKeyLoad.AtOnce, 1));   // compiles the code of the node and of both wallets
+        Console.WriteLine($"| coins | orders a second, of {orders} with {OneKeyLoad.AtOnce} at a time | baseline | ratio |");
+        Console.WriteLine("|---|---|---|---|");
+        foreach (var coins in Sizes.Cases(1, 200, Sizes.Coins(30_000)))
+        {
+            var (rate, former) = await Compare(coins, orders);
+            Console.WriteLine($"| {coins} | {rate:0} | {former:0} | {rate / former:0.0} |");
+        }
+
+        Console.WriteLine();
+
+        // Each order turns one coin into one coin, so both wallets find the same number.
+        async Task<(double Rate, double? Baseline)> Compare(int coins, int count)
+        {
+            using var key = PrivateKey.Generate();
+            var file = Path.Combine(Path.GetDirectoryName(network.NetworkFile)!, $"{key.Address}.key");
+            KeyFile.Create(file, key);
+            await funding.Pay($"{key.Address}", new WalletOrder(Enumerable.Repeat(new Payee(key.Address, Coin), coins)));
+            double? former = baseline is null ? null : await baseline(node, Deployment.Token, file, count);
+            return (await OneKeyLoad.Measure(node, Deployment.Token, file, count), former);
+        }
+    }
+
+    private static async Task ThroughOrleans()
     {
         await using var network = await Deployment.OnSqlite(new(Sealers: 1));
         var (node, treasury) = (await network.Entries[0].Client(), network.Payers.Treasury);

@@ -1,0 +1,46 @@
+using System.Diagnostics;
+using System.Reflection;
+using System.Runtime.Loader;
+using BloomCoin.Keys;
+using BloomCoin.Wallet;
+
+namespace BloomCoin.Benchmarks.Payments;
+
+/// <summary>Pays orders of one key over HTTP, 100 at a time and with a journal in a file, until each has its receipt.</summary>
+internal static class OneKeyLoad
+{
+    public const int AtOnce = 100;
+
+    /// <summary>Takes the node, its token, the key file and the number of orders, and returns the orders a second.</summary>
+    public delegate Task<double> Run(Uri node, string token, string keyFile, int orders);
+
+    /// <summary>Returns <see cref="Measure"/> with the libraries of another release.</summary>
+    /// <param name="folder">The folder with that release's BloomCoin.Wallet.dll.</param>
+    public static Run WithLibrariesIn(string folder) =>
+        new ReleaseContext(Path.GetFullPath(folder)).LoadFromAssemblyPath(typeof(OneKeyLoad).Assembly.Location)
+            .GetType(typeof(OneKeyLoad).FullName!)!.GetMethod(nameof(Measure))!.CreateDelegate<Run>();
+
+    /// <inheritdoc cref="Run"/>
+    public static async Task<double> Measure(Uri node, string token, string keyFile, int orders)
+    {
+        using var key = KeyFile.Read(keyFile).Key!;
+        using var supplier = PrivateKey.Generate();
+        using var api = new NodeApi(node, token, TimeProvider.System);
+        using var wallet = new BloomWallet(api, key, new FileJournal($"{keyFile}.{Guid.NewGuid():N}.journal"));
+        var watch = Stopwatch.StartNew();
+        await Parallel.ForAsync(0, orders, new ParallelOptions { MaxDegreeOfParallelism = AtOnce }, async (number, cancellation) =>
+        {
+            var payout = await wallet.Pay($"{number}", new Payee(supplier.Address, 1000), cancellation);
+            if (payout.Receipt is null) throw new InvalidOperationException(payout.Parts[0].WhyNoReceipt);
+        });
+        return orders / watch.Elapsed.TotalSeconds;
+    }
+
+    private sealed class ReleaseContext(string folder) : AssemblyLoadContext
+    {
+        protected override Assembly? Load(AssemblyName assemblyName) =>
+            assemblyName.Name is "BloomCoin.Wallet" or "BloomCoin.Api" or "BloomCoin.Keys" or "BloomCoin.Chain" or "BloomCoin.Phases"
+                ? LoadFromAssemblyPath(Path.Combine(folder, $"{assemblyName.Name}.dll"))
+                : null;
+    }
+}
