@@ -78,12 +78,13 @@ public sealed class ReadLimiterTests : IDisposable
             _time.Advance(TimeSpan.FromMilliseconds(1));
         }
 
+        _time.Advance(ReadLimiter.StallTime / 2);
         Admit("slow", 10);
         Assert.Empty(aborted);
-        _time.Advance(ReadLimiter.StallTime);
+        _time.Advance(ReadLimiter.StallTime / 2);
         open[0].Pause();   // its client has taken something
         Admit("slow", 100);
-        Assert.Equal(Enumerable.Range(1, 63 - ReadLimiter.MaxStalled), aborted);
+        Assert.Equal(Enumerable.Range(1, 63 - ReadLimiter.MaxStalled), aborted.Order());
     }
 
     [Fact]

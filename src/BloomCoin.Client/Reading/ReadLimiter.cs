@@ -25,7 +25,7 @@ internal sealed class ReadLimiter(TimeProvider time, int permits, int maxOpen = 
     /// <summary>The unsent bytes that each open read may have, and those that larger answers share.</summary>
     public const int OwnBytes = 1 << 20, SharedBytes = 64 << 20;
 
-    /// <summary>The open reads whose clients may have stalled. Beyond that, the read that has stalled longest is aborted.</summary>
+    /// <summary>The open reads whose clients may have stalled. Beyond that, those that have stalled longest are aborted.</summary>
     public const int MaxStalled = MaxOpenPerCaller / 2;
 
     /// <summary>The longest wait for admission. Callers that repeat at once would fill the processor with earlier refusals.</summary>
@@ -39,6 +39,9 @@ internal sealed class ReadLimiter(TimeProvider time, int permits, int maxOpen = 
     private readonly Dictionary<object, ReadCaller> _callers = [];
     private readonly LinkedList<LongRead> _waiting = [], _open = [];
     private long _sharedBytes;
+
+    /// <summary>When the open reads were last checked for stalled clients.</summary>
+    private long _checked = time.GetTimestamp();
 
     /// <summary>The permits of a silo on SQLite. With a single one, a read that waits for the disk would stop all others.</summary>
     public static int Cores { get; } = Math.Max(2, Environment.ProcessorCount);
@@ -142,10 +145,13 @@ internal sealed class ReadLimiter(TimeProvider time, int permits, int maxOpen = 
     /// <remarks>It runs under the lock, so the request has not ended, and its connection serves no other one yet.</remarks>
     private void AbortStalled()
     {
-        var stalled = _open.Where(read => read.Abort is not null && read.ClientDelay >= StallTime).ToList();
-        if (stalled.Count <= MaxStalled) return;
-        var longest = stalled.MaxBy(read => read.ClientDelay)!;
-        (var abort, longest.Abort) = (longest.Abort!, null);
-        abort();
+        if (time.GetElapsedTime(_checked) < LongestWait) return;
+        _checked = time.GetTimestamp();
+        var stalled = _open.Where(read => read.Abort is not null && read.ClientDelay >= StallTime).OrderBy(read => read.ClientDelay);
+        foreach (var read in stalled.Skip(MaxStalled).ToList())
+        {
+            (var abort, read.Abort) = (read.Abort!, null);
+            abort();
+        }
     }
 }
