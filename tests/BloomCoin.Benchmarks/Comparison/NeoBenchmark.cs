@@ -27,6 +27,9 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
 
     private static readonly uint BlockMs = uint.TryParse(Environment.GetEnvironmentVariable("BLOOM_BENCH_BLOCK_MS"), out var ms) ? ms : 200;
 
+    /// <summary>Neo's light first half of the warm-up runs beside BloomCoin's second half. Nothing is measured meanwhile.</summary>
+    private static readonly TimeSpan HeadStart = TimeSpan.FromMilliseconds(WarmUpBlocks * BlockMs / 2);
+
     private readonly Random _random = new(1);
 
     /// <summary>The highest rate that the system has held.</summary>
@@ -67,9 +70,10 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
     private static async Task CompareSteady(string folder)
     {
         await using var bloom = await BloomContestant.Start(BlockMs, Payers.Count);
-        var ours = await WarmUp(bloom);
+        var warming = WarmUp(bloom);
+        await Task.WhenAny(warming, Task.Delay(HeadStart, TimeProvider.System));
         await using var neo = await NeoContestant.Start(folder, BlockMs);
-        var theirs = await WarmUp(neo);
+        var (theirs, ours) = (await WarmUp(neo), await warming);
         for (var run = 0; run < Runs; run++)
             Print($"{Rate} a second, blocks of {BlockMs} ms", await theirs.TakeTurn(), await ours.TakeTurn());
         await Task.WhenAll(neo.Processes.Concat(bloom.Processes).Select(process => process.Continue()));
@@ -86,9 +90,10 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
     private static async Task CompareCapacity(string folder)
     {
         await using var bloom = await BloomContestant.Start(BlockMs, CapacityCoins);
-        var ours = await WarmUp(bloom);
+        var warming = WarmUp(bloom);
+        await Task.WhenAny(warming, Task.Delay(HeadStart, TimeProvider.System));
         await using var neo = await NeoContestant.Start(folder, BlockMs);
-        var theirs = await WarmUp(neo);
+        var (theirs, ours) = (await WarmUp(neo), await warming);
         List<NeoBenchmark> holding = [theirs, ours];
         for (var rate = Rate; holding.Count > 0; rate += Rate * (1 + (rate / 600)))
         {

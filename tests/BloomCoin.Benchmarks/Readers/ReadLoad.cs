@@ -15,8 +15,16 @@ internal enum ReadKind
     Orleans,
 }
 
-/// <summary>Clients of one address that each make one long read after the other, and repeat a refused one at once.</summary>
-internal sealed class ReadLoad(NodeUnderTest node, ReadChain chain, ReadKind kind, bool hasToken)
+/// <summary>A patient client waits for the time in Retry-After. The others repeat a refused read at once.</summary>
+internal enum ReadManner
+{
+    WithToken,
+    WithoutToken,
+    Patient,
+}
+
+/// <summary>Clients of one address that each make one long read after the other.</summary>
+internal sealed class ReadLoad(NodeUnderTest node, ReadChain chain, ReadKind kind, ReadManner manner)
 {
     private const string Token = "the token of the indexers";
 
@@ -45,7 +53,7 @@ internal sealed class ReadLoad(NodeUnderTest node, ReadChain chain, ReadKind kin
     public async Task Run(int clients, CancellationToken end)
     {
         using var http = new HttpClient(new SocketsHttpHandler { MaxResponseDrainSize = 0 }) { Timeout = Timeout.InfiniteTimeSpan };
-        if (hasToken) http.DefaultRequestHeaders.Authorization = new("Bearer", Token);
+        if (manner != ReadManner.WithoutToken) http.DefaultRequestHeaders.Authorization = new("Bearer", Token);
         var client = kind == ReadKind.Orleans ? await node.Client() : null;
         await Task.WhenAll(Enumerable.Range(0, clients).Select(first => Task.Run(() => Repeat(first), CancellationToken.None)));
 
@@ -93,6 +101,7 @@ internal sealed class ReadLoad(NodeUnderTest node, ReadChain chain, ReadKind kin
             await answer.Content.LoadIntoBufferAsync(end);
             Refusals.Add(start, Stopwatch.GetTimestamp());
             Count(() => Refused++);
+            if (manner == ReadManner.Patient) await Task.Delay(answer.Headers.RetryAfter.Delta!.Value, TimeProvider.System, end);
             return;
         }
 

@@ -62,22 +62,24 @@ internal sealed class ReadersBenchmark(string name, Deployment network, NodeUnde
         Console.WriteLine($"\n| {name}: readers | till, ms: control | till | liveness, ms: most | short reads, ms | next event, ms "
             + "| another caller's block, ms | private MB | answers/s | MB/s | refused | a refusal, ms: p99 | broken off | own blocks |");
         Console.WriteLine("|---|---|---|---|---|---|---|---|---|---|---|---|---|---|");
-        foreach (var node in new[] { follower, network.Entries[0] }) await Load(node, ReadKind.Blocks, 2, hasToken: true);   // the warm-up
+        foreach (var node in new[] { follower, network.Entries[0] })
+            await Load(node, ReadKind.Blocks, 2, ReadManner.WithToken);   // the warm-up
         foreach (var clients in Sizes.Series(2, 8, 64, 256, 1000)) await MeasureRow(ReadKind.Blocks, clients);
-        await MeasureRow(ReadKind.Blocks, Sizes.Limit(1000, 2), hasToken: false);
+        await MeasureRow(ReadKind.Blocks, Sizes.Limit(1000, 2), ReadManner.WithoutToken);
+        await MeasureRow(ReadKind.Blocks, Sizes.Limit(1000, 2), ReadManner.Patient);
         foreach (var kind in Enum.GetValues<ReadKind>().Skip(1))
         {
             foreach (var clients in Sizes.Series(2, 1000)) await MeasureRow(kind, clients);
         }
     }
 
-    private async Task MeasureRow(ReadKind kind, int clients, bool hasToken = true)
+    private async Task MeasureRow(ReadKind kind, int clients, ReadManner manner = ReadManner.WithToken)
     {
-        var title = $"{kind}: {clients} {(hasToken ? "with" : "without")} a token";
+        var title = $"{kind}: {clients} {manner}";
         if (!IsChosen("BLOOM_BENCH_PARTS", title)) return;
-        var (_, control, _) = await Load(follower, kind, clients, hasToken);
+        var (_, control, _) = await Load(follower, kind, clients, manner);
         var (own, all) = (await CountOwnBlocks(), await network.Sum("bloom_miner_blocks"));
-        var (load, till, megabytes) = await Load(network.Entries[0], kind, clients, hasToken);
+        var (load, till, megabytes) = await Load(network.Entries[0], kind, clients, manner);
         var share = (await CountOwnBlocks() - own) / (await network.Sum("bloom_miner_blocks") - all);
         Console.WriteLine($"| {title} | {control.Payments.Quantile(0.5):0} | {till.Payments.Quantile(0.5):0} "
             + $"| {till.Liveness.Quantile(1):0} | {till.ShortReads.Quantile(0.5):0} | {till.Events.Quantile(0.5):0} "
@@ -89,10 +91,10 @@ internal sealed class ReadersBenchmark(string name, Deployment network, NodeUnde
     private async Task<double> CountOwnBlocks() => (await network.FirstNode[0].ReadMetrics(network.Http)).Sum("bloom_miner_blocks");
 
     /// <summary>Returns the figures of the readers and the till, and the most private memory of a process of the sealer.</summary>
-    private async Task<(ReadLoad, Till, double)> Load(NodeUnderTest read, ReadKind kind, int clients, bool hasToken)
+    private async Task<(ReadLoad, Till, double)> Load(NodeUnderTest read, ReadKind kind, int clients, ReadManner manner)
     {
         using CancellationTokenSource endReading = new(), endPaying = new();
-        var (load, till, megabytes) = (new ReadLoad(read, chain, kind, hasToken), new Till(network, chain), 0.0);
+        var (load, till, megabytes) = (new ReadLoad(read, chain, kind, manner), new Till(network, chain), 0.0);
         var reading = load.Run(clients, endReading.Token);
         await Task.Delay(Settling, TimeProvider.System);
         load.Restart();
@@ -124,7 +126,7 @@ internal sealed class ReadersBenchmark(string name, Deployment network, NodeUnde
     private async Task<double> Rate(NodeUnderTest read, ReadKind kind)
     {
         using var end = new CancellationTokenSource(Duration / 2, TimeProvider.System);
-        var load = new ReadLoad(read, chain, kind, hasToken: true);
+        var load = new ReadLoad(read, chain, kind, ReadManner.WithToken);
         await load.Run(clients: 2, end.Token);
         load.Stop();
         return load.Answers / load.Seconds;
