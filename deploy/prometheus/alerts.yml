@@ -175,6 +175,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.job }} closed connections because of internal errors"
           runbook: docs/operations.md#bloominternalerrors
+      - alert: BloomLogLinesLost
+        expr: sum by (job, instance) (increase(bloom_process_log_lost_total[10m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} of {{ $labels.job }} has lost lines of its log"
+          runbook: docs/operations.md#bloomloglineslost
       - alert: BloomBandwidthNearLimit
         expr: >-
           sum by (job, instance) (rate(bloom_gateway_sent_bytes_total[5m]))

@@ -52,7 +52,7 @@ internal static partial class GatewayLog
         3231, LogLevel.Warning, "No compute silo has renewed this gateway's credential; trying again. Logged once a minute: {Reason}")]
     public static partial void CredentialUnavailable(this ILogger log, string reason);
 
-    [LoggerMessage(3232, LogLevel.Information, "This node offers no TLS to its peers, and proves no key: {Reason}")]
+    [LoggerMessage(3233, LogLevel.Information, "This node offers no TLS to its peers, and proves no key: {Reason}")]
     public static partial void OffersNoTls(this ILogger log, string reason);
 
     [LoggerMessage(EventId = 3232, Message = "{Remote}: {Fault}. Set the clock that is wrong")]

@@ -4,6 +4,7 @@ using BloomCoin.Node.Hosting;
 using BloomCoin.Node.Temporary;
 
 ThreadPoolWidth.Start();
+StandardStreams.BypassConsole();
 using var trimming = NativeHeap.KeepTrimmed();
 try
 {

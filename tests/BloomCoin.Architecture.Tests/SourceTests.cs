@@ -78,6 +78,19 @@ public sealed partial class SourceTests
             "Each log event has a stable number.", "Call a [LoggerMessage] method instead.", Matching(DirectLog()).Except([OfOrleans]));
     }
 
+    [Fact]
+    public void Each_log_event_has_a_number_of_its_own()
+    {
+        var events = Texts.SelectMany(file => LogEvent().Matches(file.Value), (file, match) => (file.Key, match.Groups["number"].Value));
+        Assert.Contains(events, one => one.Value == "1000");
+        Rule.Check(
+            "Each log event has a number of its own.", "Begin the attribute with an unused number. A released event keeps its number.",
+            from one in events
+            group one.Key by one.Value into same
+            where same.Count() > 1 || same.Key == ""
+            select $"event {same.Key}: {string.Join(", ", same)}");
+    }
+
     [Theory]
     [InlineData("_logger.LogInformation(\"x\")", true)]
     [InlineData("services.Get<ILogger>().LogError(e, \"x\")", true)]
@@ -122,6 +135,9 @@ public sealed partial class SourceTests
 
     [GeneratedRegex(@"\bDateTime(Offset)?\.(Utc)?Now\b|\bRandom\.Shared\b|\bThread\.Sleep\(", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex HiddenTimeOrChance();
+
+    [GeneratedRegex(@"\[LoggerMessage\(\s*(EventId = )?(?<number>\d*)", RegexOptions.ExplicitCapture, Timeout.Infinite)]
+    private static partial Regex LogEvent();
 
     [GeneratedRegex(@"\.Log(Trace|Debug|Information|Warning|Error|Critical)\(|\b_?log(ger)?\.Log\(", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex DirectLog();

@@ -104,6 +104,20 @@ public sealed class RightsTests
     }
 
     [Fact]
+    public async Task On_a_closed_node_the_log_names_the_token_of_every_route_that_may_change_something()
+    {
+        using var server = await Start(isClosed: true);
+        var changes = RouteList.Of(server.Services).Where(route => route.Split(' ') is ["POST" or "PUT" or "DELETE", not "/api/v1/payees"]);
+        Assert.Contains("POST /api/v1/transactions", changes);
+        foreach (var route in changes)
+        {
+            await Send(server, route, ("Authorization", $"Bearer {Tokens[2].Secret}"));
+            var line = $"The token admin at 127.0.0.1 requested {route}: ";
+            await Eventually.True($"{route} is logged", () => server.Log.Any(logged => logged.Contains(line, StringComparison.Ordinal)));
+        }
+    }
+
+    [Fact]
     public async Task A_token_that_only_reads_has_no_limit_of_requests()
     {
         using var server =

@@ -37,7 +37,7 @@ internal sealed class ConsoleLog : ILoggerProvider, ISupportExternalScope
     public ConsoleLog(IOptions<ConsoleLoggerOptions> options, IEnumerable<ConsoleFormatter> formatters, IMeterFactory meters)
         : this(
             formatters.First(formatter => formatter.Name == options.Value.FormatterName),
-            (level, line) => (level >= options.Value.LogToStandardErrorThreshold ? Console.Error : Console.Out).Write(line),
+            (level, line) => StandardStreams.Write(line, isError: level >= options.Value.LogToStandardErrorThreshold),
             Math.Max(MaxLines, options.Value.MaxQueueLength)) =>
         meters.CreateBloomMeter().CreateObservableCounter("bloom.process.log_lost", () => Lost, "{line}",
             "Lines of the log that were dropped, because standard output did not take them.");
@@ -106,7 +106,7 @@ internal sealed class ConsoleLog : ILoggerProvider, ISupportExternalScope
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentOutOfRangeException)
         {
-            return false;   // a full disk, a closed output, or a file at its limit of size
+            return false;   // a full disk, an ended reader, a closed output, or a file at its limit of size
         }
     }
 

@@ -49,7 +49,7 @@ internal sealed partial class AccessControl(WebSettings settings, TimeProvider t
 
     public Task InvokeAsync(HttpContext context, RequestDelegate next)
     {
-        if (!RightRequirement.Of(context).IsPublic)
+        if (RightRequirement.Of(context) is var needed && (!needed.IsPublic || (needed.Right != Right.Read && settings.IsClosed())))
             return HttpMethods.IsGet(context.Request.Method) ? next(context) : LogChange(context, next);
         var isStream = context.GetEndpoint()?.Metadata.GetMetadata<DisableRequestTimeoutAttribute>() is not null;
         return isStream && !context.HasToken && !settings.IsClosed() ? EndWhenClosed(context, next) : next(context);

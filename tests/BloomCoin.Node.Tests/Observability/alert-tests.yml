@@ -30,3 +30,12 @@ tests:
     promql_expr_test:
       - { expr: *firing, eval_time: 2h }
       - { expr: *firing, eval_time: 3h, exp_samples: [{ labels: '{alertname="BloomFinalitySlow"}', value: 1 }] }
+
+  # The log loses lines once, after five minutes.
+  - interval: 1m
+    input_series:
+      - { series: 'bloom_process_log_lost_total{job="bloomcoin", instance="a"}', values: 0+0x5 3+0x30 }
+    promql_expr_test:
+      - { expr: &lost 'count by (instance) (ALERTS{alertstate="firing", alertname="BloomLogLinesLost"})', eval_time: 5m }
+      - { expr: *lost, eval_time: 7m, exp_samples: [{ labels: '{instance="a"}', value: 1 }] }
+      - { expr: *lost, eval_time: 30m }
