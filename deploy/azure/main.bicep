@@ -8,7 +8,7 @@
 //
 // The differences in main.snapshot.json are what would change on Azure. Read them: the linter does not find a misspelled value where
 // Bicep's types accept any text. The snapshot has no secret, and the order of its outputs has no meaning.
-import { pool, principal } from 'modules/types.bicep'
+import { pool, principal, weeklyHour } from 'modules/types.bicep'
 
 @description('The prefix of all resource names: lower-case letters and digits.')
 @minLength(3)
@@ -31,7 +31,7 @@ param operatorAddresses string[]
 @description('The tier of AKS. Free has no guaranteed availability.')
 param clusterTier 'Free' | 'Standard' | 'Premium' = size == 'trial' ? 'Free' : 'Standard'
 
-@description('Keeps the cluster on a minor version, such as 1.34. Without it, AKS also upgrades to later ones.')
+@description('Keeps the cluster on a minor version that az aks get-versions lists. Without it, AKS also upgrades to later ones.')
 param kubernetesVersion string?
 
 @description('Lets AKS upgrade Kubernetes and its nodes on Tuesdays from 1 to 7 UTC, for which it needs the quota of a spare node.')
@@ -75,6 +75,8 @@ param postgresSize string = size == 'trial' ? 'Standard_B2s' : 'Standard_D4ds_v5
 param postgresStorageGb int = size == 'trial' ? 32 : 256
 @description('Copies the backups to a second region. It can be set only when the server is created.')
 param postgresGeoRedundantBackup bool = false
+@description('When Azure may begin to maintain PostgreSQL, which pauses payments. Without it, Azure chooses a night.')
+param postgresMaintenance weeklyHour?
 
 @description('The server that a restore to a point in time has created. It takes the place of the first one.')
 param postgresName string?
@@ -193,6 +195,7 @@ module postgres 'modules/postgres.bicep' = {
     hasStandby: !isTrial
     storageGb: postgresStorageGb
     geoRedundantBackup: postgresGeoRedundantBackup
+    maintenance: postgresMaintenance
     subnetId: network.outputs.databaseSubnetId
     zoneId: network.outputs.databaseZoneId
     logsId: monitoring.outputs.logsId

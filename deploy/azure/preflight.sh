@@ -71,7 +71,7 @@ read_offers() {
 # then every mix of the three with the most quota.
 choose_sizes() {
     jq --compact-output --argjson wanted "$2" --argjson own "$3" "$rules"'
-        def similar: map(select(.name | test("^Standard_D4a?d?s_v[3-9]$"; "i")))
+        def similar: map(select(.name | test("^Standard_D4a?d?s_v[4-9]$"; "i")))
             | sort_by((.name[-1:] | tonumber | if . < 5 then 20 - . else . end), .name);
         def pools($names; $sizes): [$names, $sizes] | transpose | map({ (.[0]): { size: .[1] } }) | add // {};
 

@@ -5,7 +5,7 @@ param name string
 param location string
 param tier 'Free' | 'Standard' | 'Premium'
 
-@description('A version such as 1.34. Null selects the default of AKS for a new cluster, and keeps the version of an existing one.')
+@description('A minor version. Null selects the default of AKS for a new cluster, and keeps the version of an existing one.')
 param kubernetesVersion string?
 param automaticUpgrades bool
 param operator principal
@@ -70,9 +70,9 @@ resource cluster 'Microsoft.ContainerService/managedClusters@2026-08-01' = {
       serviceCidr: '10.245.0.0/16'
       dnsServiceIP: '10.245.0.10'
       loadBalancerSku: 'standard'
-      // A NAT gateway would depend on a single zone. The second address doubles the number of ports for connections to peers.
+      // A NAT gateway would depend on a single zone. One address gives each of up to 50 nodes 1 024 ports for outbound connections.
       outboundType: 'loadBalancer'
-      loadBalancerProfile: { managedOutboundIPs: { count: isTrial ? 1 : 2 } }
+      loadBalancerProfile: { managedOutboundIPs: { count: 1 } }
     }
     addonProfiles: {
       azureKeyvaultSecretsProvider: {

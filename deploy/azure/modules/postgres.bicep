@@ -1,3 +1,5 @@
+import { weeklyHour } from 'types.bicep'
+
 param name string
 param location string
 param login string
@@ -13,6 +15,7 @@ param storageGb int
 
 @description('Copies backups to the paired region. Cannot be changed later, and not every region has a pair.')
 param geoRedundantBackup bool
+param maintenance weeklyHour?
 param subnetId string
 param zoneId string
 param logsId string
@@ -30,6 +33,9 @@ resource server 'Microsoft.DBforPostgreSQL/flexibleServers@2025-08-01' = {
     backup: { backupRetentionDays: 14, geoRedundantBackup: geoRedundantBackup ? 'Enabled' : 'Disabled' }
     // Azure selects the zones. A failover swaps them, after which zones in the template would no longer match.
     highAvailability: { mode: hasStandby ? 'ZoneRedundant' : 'Disabled' }
+    ...(maintenance == null
+      ? {}
+      : { maintenanceWindow: { customWindow: 'Enabled', dayOfWeek: maintenance!.day, startHour: maintenance!.hour, startMinute: 0 } })
     network: {
       publicNetworkAccess: 'Disabled'
       delegatedSubnetResourceId: subnetId

@@ -14,3 +14,15 @@ type principal = {
   id: string
   type: 'Group' | 'User' | 'ServicePrincipal'
 }
+
+@export()
+@sealed()
+@description('An hour of the week in UTC. Day 0 is Sunday.')
+type weeklyHour = {
+  @minValue(0)
+  @maxValue(6)
+  day: int
+  @minValue(0)
+  @maxValue(23)
+  hour: int
+}
