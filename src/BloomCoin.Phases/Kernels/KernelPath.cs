@@ -1,4 +1,5 @@
 using System.Runtime.Intrinsics;
+using System.Runtime.Intrinsics.Arm;
 
 namespace BloomCoin.Phases.Kernels;
 
@@ -22,9 +23,10 @@ public enum KernelPath
 public static class KernelPaths
 {
     /// <summary>The widest implementation that the hardware supports.</summary>
+    /// <remarks>On x64 without AVX2, vectors lack the fused multiply-add, and are slower than scalars.</remarks>
     public static KernelPath Widest { get; } =
         Vector512.IsHardwareAccelerated ? KernelPath.Vector512
         : Vector256.IsHardwareAccelerated ? KernelPath.Vector256
-        : Vector128.IsHardwareAccelerated ? KernelPath.Vector128
+        : AdvSimd.IsSupported ? KernelPath.Vector128
         : KernelPath.Scalar;
 }

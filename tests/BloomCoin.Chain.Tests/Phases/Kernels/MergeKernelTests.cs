@@ -23,6 +23,7 @@ public sealed class MergeKernelTests
     {
         if (AdvSimd.IsSupported) Assert.Equal(KernelPath.Vector128, KernelPaths.Widest);
         if (Avx2.IsSupported) Assert.True(KernelPaths.Widest is KernelPath.Vector256 or KernelPath.Vector512);
+        if (Sse2.IsSupported && !Avx2.IsSupported) Assert.Equal(KernelPath.Scalar, KernelPaths.Widest);
     }
 
     [Theory, MemberData(nameof(Paths))]
