@@ -366,9 +366,21 @@ internal sealed class DataDirectoryLock : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new StorageException($"the data folder {directory} cannot be written: {e.Message}", e);
+            throw new StorageException($"the data folder {directory} cannot be written: {DescribeBrokenLink(directory) ?? e.Message}", e);
         }
     }
 
     public void Dispose() => _file.Dispose();
+
+    /// <summary>Names the link on a path that leads to no folder; null if there is none. .NET only says that the link exists.</summary>
+    private static string? DescribeBrokenLink(string directory)
+    {
+        for (var part = new DirectoryInfo(Path.TrimEndingDirectorySeparator(directory)); part is { Exists: false }; part = part.Parent)
+        {
+            if (part.LinkTarget is { } target)
+                return $"{part.FullName} is a link to {target}, where there is no folder. Mount its disk, or correct the link";
+        }
+
+        return null;
+    }
 }

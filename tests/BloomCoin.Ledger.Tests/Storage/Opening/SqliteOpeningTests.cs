@@ -22,6 +22,17 @@ public sealed class SqliteOpeningTests : IDisposable
         Assert.True(File.Exists(Path.Combine(folder, "orleans.db")));
     }
 
+    [Theory, InlineData("data"), InlineData("data/"), InlineData("data/shop"), NeedsLinux("symbolic links")]
+    public async Task A_link_to_a_disk_that_is_not_mounted_is_named_and_left_alone(string folder)
+    {
+        var (link, disk) = (Path.Combine(_directory, "data"), Path.Combine(_directory, "disk"));
+        Directory.CreateSymbolicLink(link, disk);
+
+        var refusal = await Assert.ThrowsAsync<StorageException>(() => ChainStorage.OpenSqlite(Path.Combine(_directory, folder)));
+        Assert.Contains($"{link} is a link to {disk}, where there is no folder. Mount its disk", refusal.Message, StringComparison.Ordinal);
+        Assert.False(Path.Exists(disk));
+    }
+
     [Fact]
     public async Task A_second_node_cannot_use_the_same_folder_until_the_first_has_stopped()
     {
