@@ -31,11 +31,11 @@ tests:
       - { expr: *firing, eval_time: 2h }
       - { expr: *firing, eval_time: 3h, exp_samples: [{ labels: '{alertname="BloomFinalitySlow"}', value: 1 }] }
 
-  # The log loses lines once, after five minutes.
+  # The log loses lines once, after 25 minutes.
   - interval: 1m
     input_series:
-      - { series: 'bloom_process_log_lost_total{job="bloomcoin", instance="a"}', values: 0+0x5 3+0x30 }
+      - { series: 'bloom_process_log_lost_total{job="bloomcoin", instance="a"}', values: 0+0x25 3+0x30 }
     promql_expr_test:
-      - { expr: &lost 'count by (instance) (ALERTS{alertstate="firing", alertname="BloomLogLinesLost"})', eval_time: 5m }
-      - { expr: *lost, eval_time: 7m, exp_samples: [{ labels: '{instance="a"}', value: 1 }] }
-      - { expr: *lost, eval_time: 30m }
+      - { expr: &lost 'count by (instance) (ALERTS{alertstate="firing", alertname="BloomLogLinesLost"})', eval_time: 15m }
+      - { expr: *lost, eval_time: 30m, exp_samples: [{ labels: '{instance="a"}', value: 1 }] }
+      - { expr: *lost, eval_time: 45m }

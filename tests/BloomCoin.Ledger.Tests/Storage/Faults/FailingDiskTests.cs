@@ -22,13 +22,14 @@ public sealed class FailingDiskTests : IAsyncLifetime
         None,
 
         /// <summary>A reader cuts a checkpoint short. The node is killed, and the reader opens the files before it returns.</summary>
-        Long,
+        Returning,
 
         /// <summary>The same, but the node stops normally, and the reader's program keeps the files open until after the restart.</summary>
         Staying,
     }
 
-    public static MatrixTheoryData<DiskCall, bool, Reader> Writes => new([DiskCall.Write], [false, true], [Reader.None, Reader.Long]);
+    public static MatrixTheoryData<DiskCall, bool, Reader> Writes =>
+        new([DiskCall.Write], [false, true], [Reader.None, Reader.Returning]);
 
     public static MatrixTheoryData<DiskCall, bool, Reader> Syncs => new([DiskCall.Sync], [false, true], Enum.GetValues<Reader>());
 
@@ -45,12 +46,12 @@ public sealed class FailingDiskTests : IAsyncLifetime
     }
 
     [Fact, Trait("Needs", "Time")]
-    public Task One_failed_fsync_beside_a_long_reader_loses_nothing() => Search(DiskCall.Sync, lasts: false, Reader.Long);
+    public Task One_failed_fsync_beside_a_long_reader_loses_nothing() => Search(DiskCall.Sync, lasts: false, Reader.Returning);
 
     [Theory, MemberData(nameof(Writes)), MemberData(nameof(Syncs)), Trait("Needs", "Time"), Trait("Part", "Shipping")]
     public Task Each_failed_call_is_reported_and_loses_nothing(DiskCall call, bool lasts, Reader reader) => Search(call, lasts, reader);
 
-    [Theory, InlineData(false, Reader.None), InlineData(false, Reader.Long), InlineData(true, Reader.Long)]
+    [Theory, InlineData(false, Reader.None), InlineData(false, Reader.Returning), InlineData(true, Reader.Returning)]
     [Trait("Needs", "Time"), Trait("Part", "Shipping")]
     public Task Each_failed_fsync_whose_pages_leave_the_cache_loses_nothing(bool lasts, Reader reader) =>
         Search(DiskCall.Sync, lasts, reader, evicts: true);
@@ -210,7 +211,7 @@ public sealed class FailingDiskTests : IAsyncLifetime
             // Like another program, the readers bypass any VFS of the node.
             var system = $"Vfs={FaultyDisk.SystemVfs}";
             List<SqliteConnection> readers = kind == Reader.None ? [] : [.. Databases.Select(database => Connect(database, system))];
-            await RunNode(isKilled: kind != Reader.Staying, kind == Reader.Long ? readers : [], async storage =>
+            await RunNode(isKilled: kind != Reader.Staying, kind == Reader.Returning ? readers : [], async storage =>
             {
                 await Store(storage);
                 await Store(storage);

@@ -149,7 +149,7 @@ internal sealed unsafe partial class FaultyDisk : IDisposable
                 var content = new Span<byte>(bytes, (int)Math.Clamp(length - (page * PageBytes), 0, PageBytes));
                 content.Clear();
                 stored.Position = page * PageBytes;
-                stored.ReadAtLeast(content, content.Length, throwOnEndOfStream: false);
+                _ = stored.ReadAtLeast(content, content.Length, throwOnEndOfStream: false);
                 if (!content.IsEmpty) system->Write(file, bytes, content.Length, page * PageBytes);
             }
         }
