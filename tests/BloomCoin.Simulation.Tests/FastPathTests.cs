@@ -70,7 +70,7 @@ public sealed class FastPathTests : IDisposable
     }
 
     [Fact]
-    public void Only_the_sealer_of_the_next_block_takes_the_payment_of_another_sealer_at_once()
+    public void Every_sealer_takes_the_payment_of_another_sealer_at_once_whoever_seals_next()
     {
         WarmUp();
         _payers.PayNew(_nodes[0]);
@@ -81,9 +81,8 @@ public sealed class FastPathTests : IDisposable
             Run(0.07);   // no block can be due before that
             _payers.PayNew(last);
             Run(0.03);
-            var holder = Assert.Single(_nodes, node => node != last && node.Running!.Pool.HasPayments);
+            Assert.All(_nodes, node => Assert.True(node.Running!.Pool.HasPayments));
             AwaitBlock();
-            Assert.Equal(holder.Key.Address, TipSealer);
         }
 
         void AwaitBlock()
