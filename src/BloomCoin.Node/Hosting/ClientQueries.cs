@@ -56,9 +56,9 @@ internal sealed class ClientQueries(ReadLimiter limiter, TimeProvider time) : II
             {
                 await read.Run(timeout.Token);
             }
-            catch (OperationCanceledException)
+            catch (OperationCanceledException late)
             {
-                throw new LimitExceededException(ReadLimiter.Refusal);
+                throw new LimitExceededException(ReadLimiter.Refusal, late);
             }
         }
 
