@@ -15,7 +15,7 @@ public sealed class OverloadWaitsTests
         AssertBelow(Second, "ReadLimiter.LongestWait");
 
         // Otherwise a batch at the front would time out while it is held for the chain, or be refused like one that is far back.
-        AssertBelow(CitedNumber.ValueOf("SubmitQueue.TurnTimeout"), "SubmitQueue.LongestHold");
+        AssertBelow(CitedNumber.ValueOf("SubmitQueue.TurnTimeout"), "SubmitQueue.LongestHold", "Arrivals.LongestWaitForSlow");
         AssertBelow(CitedNumber.ValueOf("SubmitQueue.LongestHold"), "SubmitQueue.ShortWait");
 
         // A caller that gives up first cannot tell whether its request was carried out.

@@ -14,6 +14,9 @@ internal sealed class Arrivals(TimeProvider time)
     /// <summary>The time from which on a block shows that the node is overloaded.</summary>
     public static readonly TimeSpan SlowAfter = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>The longest time that the mempool leaves to slow blocks before it validates a batch.</summary>
+    private static readonly TimeSpan LongestWaitForSlow = TimeSpan.FromSeconds(1);
+
     private readonly Lock _lock = new();
     private readonly Dictionary<TaskCompletionSource, Arrival> _open = [];
 
@@ -52,7 +55,7 @@ internal sealed class Arrivals(TimeProvider time)
     public Task WaitForRivals(BlockBatch own, TimeSpan longest) => WaitFor(one => one.Parent == ParentOf(own), longest);
 
     /// <summary>Waits, for up to a second, for the blocks that have already taken <see cref="SlowAfter"/>.</summary>
-    public Task WaitForSlow() => WaitFor(one => time.GetElapsedTime(one.Since) >= SlowAfter, TimeSpan.FromSeconds(1));
+    public Task WaitForSlow() => WaitFor(one => time.GetElapsedTime(one.Since) >= SlowAfter, LongestWaitForSlow);
 
     private async Task WaitFor(Predicate<Arrival> isAwaited, TimeSpan longest)
     {
