@@ -43,18 +43,22 @@ internal static class SqliteQueries
         {Owned} AND amount < @amount ORDER BY amount DESC, id DESC LIMIT @count
         """;
 
-    /// <summary>The rows on the other side of a transaction: the payees if the address pays, otherwise the payers.</summary>
-    private const string IsOtherSide =
-        "o.height = y.height AND o.position = y.position AND (o.sent > 0) <> (y.sent > 0) AND o.received + o.sent > 0";
-
-    /// <summary>The last two columns are the only address on the other side, or else the lowest of several.</summary>
-    private const string SelectEntries = $"""
-        SELECT y.height, y.position, f.txid, y.received, y.sent, y.balance, w.address,
-            CASE WHEN w.id IS NULL THEN (SELECT min(p.address) FROM entry o CROSS JOIN owner p ON p.id = o.owner_id WHERE {IsOtherSide}) END
+    /// <summary>
+    /// The last column is the address on the other side of the transaction: its payee if the address pays, otherwise its payer. It is empty
+    /// if there are several.
+    /// </summary>
+    private const string SelectEntries = """
+        SELECT y.height, y.position, f.txid, y.received, y.sent, y.balance, (
+            SELECT CASE count(*) WHEN 0 THEN NULL WHEN 1 THEN (SELECT address FROM owner WHERE id = o.owner_id) ELSE x'' END FROM entry o
+            WHERE o.height = y.height AND o.position = y.position AND (o.sent > 0) <> (y.sent > 0) AND o.received + o.sent > 0)
         FROM entry y CROSS JOIN output f ON f.id = y.output_id
-        LEFT JOIN owner w ON w.id = (SELECT CASE count(*) WHEN 1 THEN o.owner_id END FROM entry o WHERE {IsOtherSide})
         WHERE y.owner_id = (SELECT id FROM owner WHERE address = @address) AND (y.height, y.position) < (@height, @position)
         ORDER BY y.height DESC, y.position DESC LIMIT @count
+        """;
+
+    private const string SelectLowestOther = """
+        SELECT min(w.address) FROM entry o CROSS JOIN owner w ON w.id = o.owner_id
+        WHERE o.height = @height AND o.position = @position AND (o.sent > 0) <> @pays AND o.received + o.sent > 0
         """;
 
     private const string SelectBestHeader =
@@ -107,7 +111,7 @@ internal static class SqliteQueries
 
     public static AddressPayment[] ReadHistory(StoreSession db, Hash256 address, TransactionPlace before, int count)
     {
-        using SqliteStatement row = new(db, SelectEntries), header = new(db, SelectBestHeader);
+        using SqliteStatement row = new(db, SelectEntries), header = new(db, SelectBestHeader), lowest = new(db, SelectLowestOther);
         var (page, height, timestamp) = (new List<AddressPayment>(), -1, (uint?)null);
         row.With(address).With(before.Height).With(before.Position).With(count);
         while (row.Run())
@@ -116,11 +120,12 @@ internal static class SqliteQueries
             if (place.Height != height)
                 (height, timestamp) = (place.Height, header.With(place.Height).Run() ? BlockHeader.Read(header.Bytes(0)).Timestamp : null);
             if (timestamp is null) continue;
-            var hasOthers = !row.IsNull(7);
+            var hasOthers = !row.IsNull(6) && row.Bytes(6).IsEmpty;
+            if (hasOthers) lowest.With(place.Height).With(place.Position).With(row.Number(4) > 0).Run();
             page.Add(new(new Hash256(row.Bytes(2)), place, (ulong)row.Number(3), (ulong)row.Number(4), timestamp.Value)
             {
                 Balance = row.IsNull(5) ? null : UnspentSum.AmountOf(row.Bytes(5)),
-                Other = row.Bytes(hasOthers ? 7 : 6) is [_, ..] other ? new Hash256(other) : null,
+                Other = row.IsNull(6) ? null : new Hash256(hasOthers ? lowest.Bytes(0) : row.Bytes(6)),
                 HasOthers = hasOthers,
             });
         }
