@@ -327,9 +327,19 @@ public sealed class PayCommandTests : IDisposable
     public async Task A_rejected_payment_exits_1_with_rule_and_reason()
     {
         _node.Own(_key.Address, 5 * Bloom);
-        _node.JudgeTransaction = transaction => new(transaction.Id, SubmitOutcome.Invalid, 6, "the output does not exist");
+        _node.JudgeTransaction = transaction => new(transaction.Id, SubmitOutcome.Invalid, 7, "it pays more than it spends");
         Assert.Equal(1, await Pay("1"));
         Assert.Single(_node.Submitted);
+        AssertError("the transaction was rejected: it breaks rule 7: it pays more than it spends");
+    }
+
+    [Fact]
+    public async Task A_payment_whose_input_never_arrives_is_repeated_and_then_exits_1_with_rule_and_reason()
+    {
+        _node.Own(_key.Address, 5 * Bloom);
+        _node.JudgeTransaction = transaction => new(transaction.Id, SubmitOutcome.Invalid, 6, "the output does not exist");
+        Assert.Equal(1, await Pay("1"));
+        Assert.InRange(_node.Submitted.Count, 2, 100);
         AssertError("the transaction was rejected: it breaks rule 6: the output does not exist");
     }
 
