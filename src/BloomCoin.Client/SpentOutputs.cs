@@ -38,7 +38,9 @@ internal static class SpentOutputs
     {
         OutPoint[] inputs = [.. transactions.Where(one => !one.CreatesCoins).SelectMany(one => one.Inputs, (_, input) => input.Spends)];
         var (spent, next) = (await Read(node, inputs, cancellation), 0);
-        return [.. transactions.Select(one => new ResolvedTransaction(one, one.CreatesCoins ? [] : spent[next..(next += one.Inputs.Count)]))];
+        return [.. transactions.Select(one => new ResolvedTransaction(one, TakeNext(one.CreatesCoins ? 0 : one.Inputs.Count)))];
+
+        TransactionOutput?[] TakeNext(int count) => spent[next..(next += count)];
     }
 
     /// <summary>Returns those of the transactions that are in a block of the best chain. Each has an output 0.</summary>

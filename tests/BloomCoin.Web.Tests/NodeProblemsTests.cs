@@ -48,7 +48,8 @@ public sealed class NodeProblemsTests
         await IsProblem(answer, 503, "the node is busy and has not carried out the request; repeat it");
         Assert.NotNull(answer.Headers.RetryAfter?.Delta);
         Assert.Equal(["busy"], answer.Headers.GetValues("Bloom-Cause"));
-        Assert.Equal("busy", (string?)JsonNode.Parse(await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken))!["cause"]);
+        var problem = JsonNode.Parse(await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken))!;
+        Assert.Equal("busy", (string?)problem["cause"]);
         Assert.Equal(["Warning: POST /api/v1/transactions failed because a part of the node is unavailable: LimitExceededException: 5000 transactions wait"], web.Log);
     }
 

@@ -79,7 +79,8 @@ internal sealed class ProxyProcess : IAsyncDisposable
     public static async Task<ProxyProcess> Several(string program, IReadOnlyList<string> nodes)
     {
         var isNginx = program == "nginx";
-        var site = await File.ReadAllTextAsync(RepositoryFile.Path("deploy", "proxy", isNginx ? "nginx-several.conf" : "Caddyfile-several"));
+        var site = await File.ReadAllTextAsync(
+            RepositoryFile.Path("deploy", "proxy", isNginx ? "nginx-several.conf" : "Caddyfile-several"));
         for (var number = 1; number <= 3; number++)
         {
             var (example, line) = ($"10.0.0.{number}:8080", $"server 10.0.0.{number}:8080 fail_timeout=5s;");

@@ -66,7 +66,8 @@ public sealed class RequestBodyTests : ITransactionsClient, IAsyncLifetime
         Assert.True(Routes.Count() >= 7);
         foreach (var route in Routes.SelectMany(route => Enumerable.Repeat(route, 10)))
         {
-            using var socket = await Begin(route, $"Expect: 100-continue\r\n{(isChunked ? "Transfer-Encoding: chunked" : "Content-Length: 100")}");
+            using var socket = await Begin(
+                route, $"Expect: 100-continue\r\n{(isChunked ? "Transfer-Encoding: chunked" : "Content-Length: 100")}");
             Assert.Equal(100, await ReadStatus(socket));   // the node has begun to read the body
             await Send(socket, isChunked ? "64\r\n{ " : "{ ");
             await Post(Routes.Single(other => other.RoutePattern.RawText == "/api/v1/payees"), length: 2, chunk: null);   // lets it read
@@ -95,7 +96,8 @@ public sealed class RequestBodyTests : ITransactionsClient, IAsyncLifetime
     {
         using var socket = await Begin(route, chunk is null ? $"Content-Length: {length}" : "Transfer-Encoding: chunked");
         var body = $"{{{new string(' ', length - 2)}}}";
-        if (chunk is { } size) body = $"{string.Concat(body.Chunk(size).Select(part => $"{part.Length:x}\r\n{new string(part)}\r\n"))}0\r\n\r\n";
+        if (chunk is { } size)
+            body = $"{string.Concat(body.Chunk(size).Select(part => $"{part.Length:x}\r\n{new string(part)}\r\n"))}0\r\n\r\n";
         if (chunk is not null || !(length > LimitOf(route))) await Send(socket, body);   // a length that is too great is refused at once
         return await ReadStatus(socket);
     }

@@ -34,7 +34,10 @@ public sealed class SubmissionTests
         using var http = new HttpClient();
         using var node = await Start(new Mempool
         {
-            Verdicts = [new(Txid, SubmitOutcome.Invalid, 6, "it spends an output, which does not exist"), new(null, SubmitOutcome.Invalid, 1, "")],
+            Verdicts =
+            [
+                new(Txid, SubmitOutcome.Invalid, 6, "it spends an output, which does not exist"), new(null, SubmitOutcome.Invalid, 1, ""),
+            ],
         });
         using var answer = await Post(http, node, ["00", "01"]);
         var results = (await answer.Content.ReadFromJsonAsync<JsonNode>(TestContext.Current.CancellationToken))!["transactions"]!.AsArray();

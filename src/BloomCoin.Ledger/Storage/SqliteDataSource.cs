@@ -30,7 +30,7 @@ public sealed class SqliteDataSource : DbDataSource
 
     private long _watch;
 
-    /// <summary>SQLite's statistics of memory take one lock for all connections, so each reader's allocation would delay the writer.</summary>
+    /// <summary>SQLite's statistics of memory take one lock for all connections, so each reader would delay the writer.</summary>
     /// <remarks>The call has no effect in a process that has already used SQLite.</remarks>
     static SqliteDataSource()
     {

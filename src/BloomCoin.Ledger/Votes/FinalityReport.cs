@@ -150,7 +150,8 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
         var lacking = lists.SkipLast(1).FirstOrDefault(list => FindWithoutVote(turnout, list).Count > list.MayFail);
         return lacking is null ? null
             : $"The handover to the new sealers cannot succeed: it needs {lacking.Quorum} of the {lacking.Sealers.Count} former sealers, "
-                + $"and there is no vote of {Name(FindWithoutVote(turnout, lacking))}. They must run with the new definition. If they are lost: "
+                + $"and there is no vote of {Name(FindWithoutVote(turnout, lacking))}. "
+                + "They must run with the new definition. If they are lost: "
                 + WriteParent;
     }
 

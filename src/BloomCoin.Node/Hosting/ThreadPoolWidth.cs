@@ -29,7 +29,7 @@ internal sealed class ThreadPoolWidth
 
     public bool IsWide { get; private set; } = true;
 
-    /// <summary>Adjusts the pool until the process ends. Returns false if the pool stays wide, or the operator has set its minimum.</summary>
+    /// <summary>Adjusts the pool until the process ends. Returns false if it stays wide, or the operator has set its minimum.</summary>
     public static bool Start()
     {
         if (!SetMinimum(Wide) || Environment.ProcessorCount > MaxCores) return false;

@@ -80,8 +80,8 @@ internal static class AddressHistory
             var (output, isOwn) = (outputs[i], outputs[i].Address == address);
             total += output.Amount;
             if (output.Reference is { } text && (isPayer || isOwn)) (references ??= []).Add(text);
-            if (output.Amount > 0 && isOwn != isPayer)
-                payments.Add(new($"{row.Txid}:{i.ToString(CultureInfo.InvariantCulture)}", output.Address, output.Amount, output.Reference));
+            if (output.Amount == 0 || isOwn == isPayer) continue;
+            payments.Add(new($"{row.Txid}:{i.ToString(CultureInfo.InvariantCulture)}", output.Address, output.Amount, output.Reference));
         }
 
         return row with { References = references, Payments = payments, Fee = isPayer && row.Sent >= total ? row.Sent - total : null };

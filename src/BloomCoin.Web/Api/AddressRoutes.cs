@@ -21,7 +21,8 @@ internal static class AddressRoutes
         api.MapGet("/addresses/{address}", GetBalance).WithName("getBalance").WithSummary("Returns the balance of an address").WithTags("Addresses")
             .WithDescription("An address that never received a payment has a balance of zero.").DisableValidation().AsShort();
         api.MapGet("/addresses/{address}/available", GetAvailable).WithName("getAvailable").WithSummary("Returns what an address can pay with now").WithTags("Addresses")
-            .WithDescription("A payment can spend all outputs of the answer together, the change of pending payments included.").ForPayments();
+            .WithDescription("A payment can spend all outputs of the answer together, the change of pending payments included.")
+            .ForPayments();
         api.MapGet("/addresses/{address}/unspent", ListUnspent).WithName("listUnspent").WithSummary("Lists the unspent outputs of an address").WithTags("Addresses")
             .WithDescription("A payment can spend those that are neither immature nor pending. Pages add up to a balance only if "
                 + "they have the same `height`.");

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Threading.RateLimiting;
 using BloomCoin.Client.Reading;
 using Microsoft.Net.Http.Headers;
@@ -42,8 +41,8 @@ internal sealed class ApiRate(WebSettings settings) : IMiddleware, IDisposable
         await Task.Delay(ReadLimiter.LongestWait, TimeProvider.System, context.RequestAborted)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         context.Response.Headers[HeaderNames.RetryAfter] = "1";
-        await TypedResults.Problem(string.Create(CultureInfo.InvariantCulture, $"more than {settings.RequestsPerSecond} requests per second from one address"), statusCode: 429)
-            .ExecuteAsync(context);
+        var detail = FormattableString.Invariant($"more than {settings.RequestsPerSecond} requests per second from one address");
+        await TypedResults.Problem(detail, statusCode: StatusCodes.Status429TooManyRequests).ExecuteAsync(context);
     }
 
     private bool TryTake(CallerAccount caller)

@@ -29,7 +29,8 @@ internal static class PayeeRoutes
             .WithName("readPayees").WithSummary("Reads a table of payees").WithTags("Payments")
             .WithDescription("`table` is separated by tabs, commas or semicolons, as spreadsheets copy or save it. `address_column`, "
                 + "`amount_column` and the list `ignored_columns` settle an ambiguous table.")
-            .ProducesProblem(StatusCodes.Status413PayloadTooLarge).WithMetadata(new RequestSizeLimitAttribute(MaxTable)).ForPayments();
+            .ProducesProblem(StatusCodes.Status413PayloadTooLarge).WithMetadata(new RequestSizeLimitAttribute(MaxTable))
+            .ForPayments();
     }
 
     private static Results<Ok<PaymentRequestFacts>, ProblemHttpResult> GetRequest(

@@ -72,7 +72,8 @@ internal sealed class Till(Deployment network, ReadChain chain)
         {
             await Transient.Read("the till's payment", async () =>
             {
-                using var body = new ByteArrayContent(PaymentLoad.BodyOf([payment])) { Headers = { ContentType = new("application/json") } };
+                using var body = new ByteArrayContent(PaymentLoad.BodyOf([payment]));
+                body.Headers.ContentType = new("application/json");
                 using var answer = await network.Http.PostAsync(Node.Api("transactions"), body);
                 return answer.EnsureSuccessStatusCode().StatusCode;
             });
