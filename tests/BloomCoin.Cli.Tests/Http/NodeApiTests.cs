@@ -107,8 +107,12 @@ public sealed class NodeApiTests : IDisposable
         listener.Start();
         var serving = Serve();
         var address = $"http://{listener.LocalEndpoint}/";
-        Assert.Equal(2, await _app.Run("tip", "--node", address));
-        Assert.Equal("bloom: " + string.Format(null, error, address), _app.Error.TrimEnd());
+        var asking = _app.Run("tip", "--node", address);
+        await _app.Time.SkipPauses(() => asking.IsCompleted);   // 502 is repeated, with a note
+        Assert.Equal(2, await asking);
+        var lines = _app.Error.TrimEnd().Split(Environment.NewLine);
+        Assert.Equal("bloom: " + string.Format(null, error, address), lines[^1]);
+        Assert.Equal(answer.Contains("502", StringComparison.Ordinal) ? 2 : 1, lines.Length);
         listener.Stop();
         await serving;
 
