@@ -18,6 +18,7 @@ internal static class ApiDescription
         <meta name="viewport" content="width=device-width, initial-scale=1">
         <style>
           .swagger-ui .topbar, .swagger-ui .servers-title, .swagger-ui .servers { display: none !important }
+          .swagger-ui .responses-inner { overflow-x: auto }
           body > nav { padding: 14px 20px; background: #1b1b1b; font: 600 16px sans-serif }
           body > nav a { color: #fff }
         </style>
