@@ -31,7 +31,7 @@ internal static class BlockTransfer
                 + "the node keeps the blocks before it. Blocks that the node already has are skipped, so you can send a file again, or in several parts.")
             .Accepts<Stream>(Binary).Produces<ImportFacts>()
             .ProducesProblem(StatusCodes.Status415UnsupportedMediaType)
-                .ProducesProblem(StatusCodes.Status422UnprocessableEntity).DisableRequestTimeout().AsShort();
+                .ProducesProblem(StatusCodes.Status422UnprocessableEntity).DisableRequestTimeout();
     }
 
     private static async Task<IResult> Export(IBloomClient node, HttpContext context, int start, CancellationToken cancellation)
