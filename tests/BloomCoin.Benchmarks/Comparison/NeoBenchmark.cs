@@ -27,6 +27,8 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
 
     private static readonly uint BlockMs = uint.TryParse(Environment.GetEnvironmentVariable("BLOOM_BENCH_BLOCK_MS"), out var ms) ? ms : 200;
 
+    private static readonly int FirstRate = int.TryParse(Environment.GetEnvironmentVariable("BLOOM_BENCH_RATE"), out var set) ? set : Rate;
+
     /// <summary>Neo's light first half of the warm-up runs beside BloomCoin's second half. Nothing is measured meanwhile.</summary>
     private static readonly TimeSpan HeadStart = TimeSpan.FromMilliseconds(WarmUpBlocks * BlockMs / 2);
 
@@ -49,15 +51,17 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
 
     public static async Task Run(string folder)
     {
-        var parts = Environment.GetEnvironmentVariable("BLOOM_BENCH_PARTS") ?? "steady,burst,capacity";
+        static bool Has(string part) =>
+            Environment.GetEnvironmentVariable("BLOOM_BENCH_PARTS")?.Contains(part, StringComparison.Ordinal) != false;
+
         Console.WriteLine(
             "| load | system | final/s | final, ms: p50 | p99 | blocks/s | cores of a validator | resident MB | private MB |");
         Console.WriteLine("|---|---|---|---|---|---|---|---|---|");
         try
         {
-            if (parts.Contains("steady", StringComparison.Ordinal)) await CompareSteady(folder);
-            if (parts.Contains("burst", StringComparison.Ordinal)) await CompareBurst(folder);
-            if (parts.Contains("capacity", StringComparison.Ordinal)) await CompareCapacity(folder);
+            var (isSteady, isRising) = (Has("steady"), Has("capacity"));
+            if (Has("burst")) await CompareBurst(folder);
+            if (isSteady || isRising) await CompareWarm(folder, isSteady, isRising);
         }
         catch (TimeoutException stall)
         {
@@ -67,18 +71,24 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
     }
 
     /// <remarks>Neo starts second, so that its pauses stay below the minute after which it drops a silent peer.</remarks>
-    private static async Task CompareSteady(string folder)
+    private static async Task CompareWarm(string folder, bool isSteady, bool isRising)
     {
-        await using var bloom = await BloomContestant.Start(BlockMs, Payers.Count);
+        await using var bloom = await BloomContestant.Start(BlockMs, isRising ? CapacityCoins : Payers.Count);
         var warming = WarmUp(bloom);
         await Task.WhenAny(warming, Task.Delay(HeadStart, TimeProvider.System));
         await using var neo = await NeoContestant.Start(folder, BlockMs);
         var (theirs, ours) = (await WarmUp(neo), await warming);
-        for (var run = 0; run < Runs; run++)
-            Print($"{Rate} a second, blocks of {BlockMs} ms", await theirs.TakeTurn(), await ours.TakeTurn());
-        await Task.WhenAll(neo.Processes.Concat(bloom.Processes).Select(process => process.Continue()));
-        await theirs.CheckBalances();
-        await ours.CheckBalances();
+        if (isSteady)
+        {
+            for (var run = 0; run < Runs; run++)
+                Print($"{Rate} a second, blocks of {BlockMs} ms", await theirs.TakeTurn(), await ours.TakeTurn());
+            await Task.WhenAll(neo.Processes.Concat(bloom.Processes).Select(process => process.Continue()));
+            await theirs.CheckBalances();
+            await ours.CheckBalances();
+            await Task.WhenAll(theirs.Pause(), ours.Pause());
+        }
+
+        if (isRising) await CompareCapacity(theirs, ours);
     }
 
     private static async Task CompareBurst(string folder) => Print(
@@ -87,15 +97,10 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
         await MeasureBurst(BloomContestant.Start(BurstBlockMs, Burst)));
 
     /// <summary>Raises the load in steps. The systems take turns, and each leaves at the first rate that it does not hold.</summary>
-    private static async Task CompareCapacity(string folder)
+    private static async Task CompareCapacity(NeoBenchmark theirs, NeoBenchmark ours)
     {
-        await using var bloom = await BloomContestant.Start(BlockMs, CapacityCoins);
-        var warming = WarmUp(bloom);
-        await Task.WhenAny(warming, Task.Delay(HeadStart, TimeProvider.System));
-        await using var neo = await NeoContestant.Start(folder, BlockMs);
-        var (theirs, ours) = (await WarmUp(neo), await warming);
         List<NeoBenchmark> holding = [theirs, ours];
-        for (var rate = Rate; holding.Count > 0; rate += Rate * (1 + (rate / 600)))
+        for (var rate = FirstRate; holding.Count > 0; rate += Rate * (1 + (rate / 600)))
         {
             foreach (var run in holding.ToList())
             {
@@ -103,7 +108,7 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
             }
         }
 
-        Console.WriteLine($"The highest rate with a p99 below {HeldBelowMs} ms: {neo.Name} {theirs._held}, {bloom.Name} {ours._held}; "
+        Console.WriteLine($"The highest rate with a p99 below {HeldBelowMs} ms: Neo {theirs._held}, BloomCoin {ours._held}; "
             + $"relative to Neo {(double)ours._held / theirs._held:0.0}");
     }
 
