@@ -15,7 +15,9 @@ public sealed record TipNews([property: Id(0)] HeaderRange Headers, [property: I
     [Id(3)]
     public bool IsByVotes { get; init; }
 
-    // Id 4 is taken: silos up to version 0.11.0 send a flag there, and read its absence as false.
+    /// <summary>Only silos up to version 0.11.0 set and read it.</summary>
+    [Id(4)]
+    internal bool IsOthersTurn { get; init; }
 }
 
 /// <summary>New transactions.</summary>
