@@ -43,6 +43,16 @@ public sealed class ReadLimiterTests : IDisposable
     }
 
     [Fact]
+    public async Task A_read_for_a_payment_waits_for_no_other_read_of_any_caller()
+    {
+        var open = await Task.WhenAll(Enumerable.Range(0, 10).SelectMany(caller => Admit(caller, 10)));
+        var running = Array.ConvertAll(open, read => read!.Run(Cancellation).AsTask());
+        var paying = await _limiter.Admit(0, isForPayment: true, abort: null, Cancellation);
+        Assert.True(paying!.Run(Cancellation).AsTask().IsCompletedSuccessfully);
+        Assert.Equal(Permits, running.Count(run => run.IsCompleted));
+    }
+
+    [Fact]
     public async Task A_freed_place_goes_to_the_caller_with_the_fewest_open_reads()
     {
         var first = await Task.WhenAll(Admit("first", 1000).Take(64));

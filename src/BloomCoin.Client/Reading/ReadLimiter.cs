@@ -35,7 +35,7 @@ internal sealed class ReadLimiter(TimeProvider time, int permits, int maxOpen = 
     public static readonly TimeSpan StallTime = TimeSpan.FromSeconds(30);
 
     private readonly Lock _lock = new();
-    private readonly ConcurrencyLimiter _permits = NewQueue(permits);
+    private readonly ConcurrencyLimiter _permits = NewQueue(permits), _paymentPermits = NewQueue(permits);
     private readonly Dictionary<object, ReadCaller> _callers = [];
     private readonly LinkedList<LongRead> _waiting = [], _open = [];
     private long _sharedBytes;
@@ -58,10 +58,14 @@ internal sealed class ReadLimiter(TimeProvider time, int permits, int maxOpen = 
     /// <param name="caller">Equal for the reads of one caller.</param>
     /// <param name="abort">Disconnects the read's client if it has stalled; null if the read never waits for a client.</param>
     /// <param name="cancellation">Ends the wait.</param>
-    public async ValueTask<LongRead?> Admit(object caller, Action? abort, CancellationToken cancellation)
+    public ValueTask<LongRead?> Admit(object caller, Action? abort, CancellationToken cancellation) =>
+        Admit(caller, isForPayment: false, abort, cancellation);
+
+    /// <summary>The same for a read that a payment may need. Such reads have permits of their own, and count as another caller's.</summary>
+    public async ValueTask<LongRead?> Admit(object caller, bool isForPayment, Action? abort, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
-        var read = Enqueue(caller, abort);
+        var read = Enqueue((caller, isForPayment), isForPayment ? _paymentPermits : _permits, abort);
         if (read.Admitted.Task.IsCompleted) return read;
 
         // A refusal throws no exception, which would cost more than many reads.
@@ -75,7 +79,11 @@ internal sealed class ReadLimiter(TimeProvider time, int permits, int maxOpen = 
         return null;
     }
 
-    public void Dispose() => _permits.Dispose();
+    public void Dispose()
+    {
+        _permits.Dispose();
+        _paymentPermits.Dispose();
+    }
 
     /// <summary>Returns false, and changes nothing, if the bytes do not fit and the read may be refused.</summary>
     internal bool TrySetUnsent(LongRead read, long bytes, bool mayRefuse)
@@ -101,12 +109,12 @@ internal sealed class ReadLimiter(TimeProvider time, int permits, int maxOpen = 
 
     private static ConcurrencyLimiter NewQueue(int permits) => new(new() { PermitLimit = permits, QueueLimit = int.MaxValue });
 
-    private LongRead Enqueue(object key, Action? abort)
+    private LongRead Enqueue(object key, ConcurrencyLimiter common, Action? abort)
     {
         using var locked = _lock.EnterScope();
         if (!_callers.TryGetValue(key, out var caller)) _callers[key] = caller = new ReadCaller(key, NewQueue(permits));
         caller.Reads++;
-        var read = new LongRead(this, caller, _permits, time) { Abort = abort };
+        var read = new LongRead(this, caller, common, time) { Abort = abort };
         _waiting.AddLast(read.Node);
         if (HasRoom(caller)) Open(read);
         else AbortStalled();

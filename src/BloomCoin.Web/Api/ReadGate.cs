@@ -12,7 +12,7 @@ internal sealed class ReadGate(ReadLimiter limiter, NodeProblems problems) : IMi
     public Task InvokeAsync(HttpContext context, RequestDelegate next) =>
         context.GetEndpoint() is RouteEndpoint route && route.Metadata.GetMetadata<RouteCost>() is var cost && cost != RouteCost.Short
         && (HttpMethods.IsGet(context.Request.Method) || RightRequirement.Of(context).Right == Right.Read)
-            ? Read(context, next, new Caller(context) { IsPaying = cost == RouteCost.Payment })
+            ? Read(context, next, isForPayment: cost == RouteCost.Payment)
             : next(context);
 
     /// <summary>Admits the replay of a stream. The stream has begun, so the replay waits instead of being refused.</summary>
@@ -28,15 +28,15 @@ internal sealed class ReadGate(ReadLimiter limiter, NodeProblems problems) : IMi
     /// <exception cref="LimitExceededException">The read was refused.</exception>
     public async Task<T> ReadForPayment<T>(HttpContext context, Func<Task<T>> work)
     {
-        using var read = await limiter.Admit(new Caller(context) { IsPaying = true }, abort: null, context.RequestAborted)
+        using var read = await limiter.Admit(new Caller(context), isForPayment: true, abort: null, context.RequestAborted)
             ?? throw new LimitExceededException(ReadLimiter.Refusal);
         await read.Run(context.RequestAborted);
         return await work();
     }
 
-    private async Task Read(HttpContext context, RequestDelegate next, Caller caller)
+    private async Task Read(HttpContext context, RequestDelegate next, bool isForPayment)
     {
-        using var read = await limiter.Admit(caller, context.Abort, context.RequestAborted);
+        using var read = await limiter.Admit(new Caller(context), isForPayment, context.Abort, context.RequestAborted);
         if (read is null)
         {
             await problems.RefuseBusy(context, ReadLimiter.Refusal);
@@ -65,8 +65,6 @@ internal sealed class ReadGate(ReadLimiter limiter, NodeProblems problems) : IMi
             : this(CallerAccount.Of(context), context.User.Identity?.Name)
         {
         }
-
-        public bool IsPaying { get; init; }
     }
 }
 
@@ -84,7 +82,7 @@ public static class RouteCosts
         /// <summary>Exempts a route that reads little, or that only waits, or that has a limit of its own.</summary>
         public TRoute AsShort() => route.WithMetadata(RouteCost.Short);
 
-        /// <summary>Declares a long read that a payment needs. It does not wait behind the same caller's other long reads.</summary>
+        /// <summary>Declares a long read that a payment needs. It does not wait behind other long reads.</summary>
         internal TRoute ForPayments() => route.WithMetadata(RouteCost.Payment);
     }
 }
