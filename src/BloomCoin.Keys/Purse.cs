@@ -45,7 +45,8 @@ public sealed class Purse
     public Purse For(PrivateKey key) =>
         new(_largest, Total, Count) { MaxSignedBytes = key.Signer?.Agent is null ? Payment.MaxLength : SshAgent.MaxSignedBytes };
 
-    /// <summary>Returns what is left after a payment, its change included. Assumes that coins beyond the largest ones are as large as the smallest of these.</summary>
+    /// <summary>Returns what is left after a payment, its change included.</summary>
+    /// <remarks>Assumes that the coins beyond the largest ones are as large as the smallest of these, and that one has the rest.</remarks>
     public Purse After(Payment payment)
     {
         var spent = payment.Transaction.Inputs.Select(input => input.Spends).ToHashSet();
@@ -54,8 +55,8 @@ public sealed class Purse
 
         // An assumed coin must not displace a listed one, which another transaction of the same plan may spend.
         var room = Math.Min(spent.Count, Payment.MaxInputs - left.Count - (payment.Change >= least ? 1 : 0));
-        for (var i = 0u; i < room && least > 0 && others >= least; i++, others -= least)
-            left.Add(new SpendableCoin(new OutPoint(payment.Transaction.Id, uint.MaxValue - i), least));
+        for (var i = 0u; i < room && least > 0 && others > 0; i++, others -= UInt128.Min(least, others))
+            left.Add(new SpendableCoin(new OutPoint(payment.Transaction.Id, uint.MaxValue - i), (ulong)UInt128.Min(least, others)));
         if (payment.Change > 0) left.Add(new SpendableCoin(new OutPoint(payment.Transaction.Id, (uint)payment.Transaction.Outputs.Count - 1), payment.Change) { IsPending = true });
         return new Purse(left, Total - payment.Inputs + payment.Change) { MaxSignedBytes = MaxSignedBytes };
     }
