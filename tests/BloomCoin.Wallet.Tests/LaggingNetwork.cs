@@ -268,7 +268,12 @@ internal sealed class LaggingNetwork
             return answer;
         }
 
-        private Task Travel(CancellationToken cancellation) =>
-            Task.Delay(TimeSpan.FromMilliseconds(1 + network._random.Next(3)), network._time, cancellation);
+        /// <remarks>A cancelled delay would continue on the thread pool.</remarks>
+        private async Task Travel(CancellationToken cancellation)
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(1 + network._random.Next(3)), network._time, CancellationToken.None)
+                .ConfigureAwait(false);
+            cancellation.ThrowIfCancellationRequested();
+        }
     }
 }

@@ -8,9 +8,9 @@ public sealed class SeveralNodesTests : IDisposable
 {
     private const ulong Coin = 100_000_000;
 
-    /// <summary>The seeds of each search. BLOOM_TEST_SEED selects others.</summary>
-    private static readonly int[] Seeds =
-        [.. Enumerable.Range(1000 * (int.TryParse(Environment.GetEnvironmentVariable("BLOOM_TEST_SEED"), out var seed) ? seed : 0), 24)];
+    /// <summary>The first seed of each search. BLOOM_TEST_SEED selects another.</summary>
+    private static readonly int FirstSeed =
+        1000 * (int.TryParse(Environment.GetEnvironmentVariable("BLOOM_TEST_SEED"), out var seed) ? seed : 0);
 
     private readonly PrivateKey _key = TestBlocks.VectorKey(0);
 
@@ -49,8 +49,8 @@ public sealed class SeveralNodesTests : IDisposable
             {
                 for (var number = (call + 1) / 2; ;)
                 {
-                    var life = TimeSpan.FromMilliseconds(random.Next(2) == 0 ? random.Next(60) : 60_000);
-                    using var kill = new CancellationTokenSource(life, time);
+                    using var kill = new CancellationTokenSource();
+                    using var life = time.After(TimeSpan.FromMilliseconds(random.Next(2) == 0 ? random.Next(60) : 60_000), kill.Cancel);
                     var failure = await Record.ExceptionAsync(
                         () => wallets[random.Next(wallets.Length)].Pay($"{number}", new Payee(TestBlocks.Bob, (ulong)number), kill.Token));
                     if (failure is null) return;
@@ -97,10 +97,26 @@ public sealed class SeveralNodesTests : IDisposable
                 var payee = new Payee(TestBlocks.Bob, coins * Coin);
                 var refusal = await Assert.ThrowsAsync<PaymentException>(() => wallet.Pay("second", payee));
                 Assert.Equal(PaymentFailure.Refused, refusal.Failure);
-                Assert.InRange(time.GetElapsedTime(0).TotalSeconds, 0, 5);
+                Assert.Contains("1 spendable output holds 3.9999", refusal.Message, StringComparison.Ordinal);
+                Assert.InRange(time.GetElapsedTime(0).TotalSeconds, 0, 0.1);
             }
         });
     });
+
+    [Fact]   // the change is smaller than all coins that a node lists, so no list shows whether its node has that change
+    public void An_order_for_nearly_all_of_many_coins_is_paid_after_a_payment_that_nodes_lack() => Search((random, time) =>
+    {
+        var network = new LaggingNetwork(random, time, _key.Address, Enumerable.Repeat(Coin, 1001)) { LongestLag = 500 };
+        using var node = network.Connect();
+        using var wallet = new BloomWallet(node, _key, new MemoryJournal());
+        ulong[] amounts = [Coin / 10, (1000 * Coin) + (Coin / 2)];
+        time.Run(async () =>
+        {
+            await wallet.Send("first", new WalletOrder(new Payee(TestBlocks.Bob, amounts[0])), TimeSpan.Zero);
+            await wallet.Pay("second", new Payee(TestBlocks.Bob, amounts[1]));
+        });
+        Assert.Equal(amounts, network.PaidTo(TestBlocks.Bob));
+    }, seeds: 6);
 
     [Fact]
     public void Orders_that_wait_together_share_one_read_of_the_coins()
@@ -116,12 +132,12 @@ public sealed class SeveralNodesTests : IDisposable
 
     private static IEnumerable<ulong> Amounts(int orders) => Enumerable.Range(1, orders).Select(number => (ulong)number);
 
-    private static void Search(Action<Random, SimulatedTime> run)
+    private static void Search(Action<Random, SimulatedTime> run, int seeds = 24)
     {
-        var failures = Seeds.Select(seed => (Seed: seed, Failure: Record.Exception(() => run(new(seed), new()))))
+        var failures = Enumerable.Range(FirstSeed, seeds).Select(seed => (Seed: seed, Failure: Record.Exception(() => run(new(seed), new()))))
             .Where(one => one.Failure is not null)
             .Select(one => $"seed {one.Seed}: {one.Failure!.Message.ReplaceLineEndings(" ")}").ToList();
-        Assert.True(failures.Count == 0, $"{failures.Count} of {Seeds.Length} seeds fail\n{string.Join('\n', failures)}");
+        Assert.True(failures.Count == 0, $"{failures.Count} of {seeds} seeds fail\n{string.Join('\n', failures)}");
     }
 
     /// <summary>Runs work for the numbers from 1 on.</summary>

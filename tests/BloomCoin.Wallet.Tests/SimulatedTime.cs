@@ -3,24 +3,40 @@ using System.Collections.Concurrent;
 namespace BloomCoin.Wallet.Tests;
 
 /// <summary>Runs concurrent calls on one thread, with a clock that jumps to the next timer whenever all of them wait.</summary>
+/// <remarks>
+/// .NET continues some waits on its thread pool, such as that for a semaphore. So the clock stands still while no call waits for a timer.
+/// </remarks>
 internal sealed class SimulatedTime : TimeProvider
 {
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+
+    private readonly Queue<Timer> _awaited = new();
     private readonly PriorityQueue<Timer, (long Due, long Number)> _timers = new();
     private readonly ConcurrentQueue<Action> _ready = new();
     private long _now, _number;
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
-    public override long GetTimestamp() => Interlocked.Read(ref _now);
-
-    public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+    /// <summary>Whether a call waits for a timer.</summary>
+    private bool IsAwaited
     {
-        var timer = new Timer { Fire = () => callback(state) };
-        lock (_timers) _timers.Enqueue(timer, (_now + dueTime.Ticks, _number++));
-        return timer;
+        get
+        {
+            lock (_timers)
+            {
+                while (_awaited.TryPeek(out var oldest) && oldest.Fire is null) _awaited.Dequeue();
+                return _awaited.Count > 0;
+            }
+        }
     }
 
-    public void After(TimeSpan delay, Action action) => CreateTimer(_ => action(), null, delay, Timeout.InfiniteTimeSpan);
+    public override long GetTimestamp() => Interlocked.Read(ref _now);
+
+    public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+        Add(new Timer { Fire = () => callback(state), IsAwaited = true }, dueTime);
+
+    /// <summary>Plans an event for which no call waits.</summary>
+    public IDisposable After(TimeSpan delay, Action action) => Add(new Timer { Fire = action }, delay);
 
     /// <summary>Runs work to its end, which must come within a simulated hour.</summary>
     public void Run(Func<Task> work)
@@ -35,7 +51,8 @@ internal sealed class SimulatedTime : TimeProvider
                 // Timers fire outside the context, so that HttpClient continues on this thread too.
                 var isReady = _ready.TryDequeue(out var next);
                 SynchronizationContext.SetSynchronizationContext(isReady ? context : null);
-                (next ?? Advance())?.Invoke();
+                if ((next ?? Advance()) is { } step) step();
+                else Assert.True(SpinWait.SpinUntil(() => !_ready.IsEmpty || IsAwaited || task.IsCompleted, Patience), "the calls hang");
                 Assert.True(_now < TimeSpan.TicksPerHour, "the calls do not end");
             }
 
@@ -47,13 +64,24 @@ internal sealed class SimulatedTime : TimeProvider
         }
     }
 
+    private Timer Add(Timer timer, TimeSpan delay)
+    {
+        lock (_timers)
+        {
+            _timers.Enqueue(timer, (_now + delay.Ticks, _number++));
+            if (timer.IsAwaited) _awaited.Enqueue(timer);
+        }
+
+        return timer;
+    }
+
     private Action? Advance()
     {
         lock (_timers)
         {
-            if (!_timers.TryDequeue(out var timer, out var place)) return null;
-            if (timer.Fire is not null) _now = place.Due;
-            return timer.Fire;
+            if (!IsAwaited || !_timers.TryDequeue(out var timer, out var place) || timer.Fire is not { } fire) return null;
+            (_now, timer.Fire) = (place.Due, null);
+            return fire;
         }
     }
 
@@ -64,7 +92,10 @@ internal sealed class SimulatedTime : TimeProvider
 
     private sealed class Timer : ITimer
     {
+        /// <summary>Null once it has fired, or is disposed.</summary>
         public Action? Fire { get; set; }
+
+        public bool IsAwaited { get; init; }
 
         public bool Change(TimeSpan dueTime, TimeSpan period) => throw new NotSupportedException();
 

@@ -30,11 +30,16 @@ internal sealed class CoinList
     public bool IsBehind { get; init; }
 
     /// <summary>Returns the answer without the coins that the wallet has spent.</summary>
-    public AvailableFacts Unspent()
+    public AvailableFacts Unspent() => Without(_own.Spends);
+
+    /// <summary>Returns the most that the key can have once the node has some transactions. It only serves to refuse an order.</summary>
+    /// <param name="accepted">The transactions, which another node has accepted.</param>
+    /// <param name="change">The wallet's change that is not listed.</param>
+    public AvailableFacts After(IEnumerable<Transaction> accepted, IEnumerable<SpendableCoin> change)
     {
-        var isSpent = Enumerable.Range(0, Coins.Count).ToLookup(at => _own.Spends(Coins[at].Output), at => Facts.Outputs[at]);
-        var available = Facts.Available - Math.Min(Facts.Available, Sum(isSpent[true]));
-        return Facts with { Outputs = [.. isSpent[false]], Available = available };
+        var rest = Without(accepted.SelectMany(one => one.Inputs, (_, input) => input.Spends).ToHashSet().Contains);
+        List<AvailableOutputFacts> more = [.. change.Select(coin => new AvailableOutputFacts($"{coin.Output}", coin.Amount, true))];
+        return rest with { Outputs = [.. rest.Outputs, .. more], Available = ulong.CreateSaturating((UInt128)rest.Available + Sum(more)) };
     }
 
     /// <summary>Returns a few coins that the wallet has not spent: the largest confirmed ones, and then pending ones.</summary>
@@ -47,10 +52,17 @@ internal sealed class CoinList
             Facts.Outputs.Where((output, at) => output.Pending == isPending && !_own.Spends(Coins[at].Output));
     }
 
-    /// <summary>Returns whether a coin is not listed, although it is large enough and cannot be waiting for a block.</summary>
-    public bool Lacks(SpendableCoin coin) =>
-        !_listed.Contains(coin.Output) && (_isWhole || coin.Amount > Coins[^1].Amount) && coin.Amount > Facts.Waiting;
+    public bool Lists(SpendableCoin coin) => _listed.Contains(coin.Output);
+
+    /// <summary>Returns whether a node that has a coin lists it: the coin is large enough, and cannot be waiting for a block.</summary>
+    public bool WouldList(SpendableCoin coin) => (_isWhole || coin.Amount > Coins[^1].Amount) && coin.Amount > Facts.Waiting;
 
     private static ulong Sum(IEnumerable<AvailableOutputFacts> outputs) =>
         ulong.CreateSaturating(outputs.Aggregate(UInt128.Zero, (sum, output) => sum + output.Amount));
+
+    private AvailableFacts Without(Func<OutPoint, bool> isSpent)
+    {
+        var spent = Enumerable.Range(0, Coins.Count).ToLookup(at => isSpent(Coins[at].Output), at => Facts.Outputs[at]);
+        return Facts with { Outputs = [.. spent[false]], Available = Facts.Available - Math.Min(Facts.Available, Sum(spent[true])) };
+    }
 }

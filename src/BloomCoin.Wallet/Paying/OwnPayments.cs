@@ -102,19 +102,19 @@ internal sealed class OwnPayments(Hash256 payer, TimeProvider time)
 
     /// <summary>
     /// Returns the transactions that the node of a list may lack: it lists one of their coins, or does not show their change. Also returns
-    /// the sum of that change.
+    /// all change that is not listed.
     /// </summary>
-    public (List<Transaction> Transactions, UInt128 Change) FindLacked(CoinList list)
+    public (List<Transaction> Transactions, List<SpendableCoin> Change) FindLacked(CoinList list)
     {
         lock (_lock)
         {
-            var (lacked, change) = (SpendersOf(list).Where(entry => entry.IsSent).ToHashSet(), UInt128.Zero);
+            var (lacked, change) = (SpendersOf(list).Where(entry => entry.IsSent).ToHashSet(), new List<SpendableCoin>());
             foreach (var entry in _entries.Values.Where(entry => entry.IsSent && !(entry.FinalHeight <= list.Facts.Height)))
             {
-                foreach (var coin in entry.Change.Where(coin => !_spenders.ContainsKey(coin.Output) && list.Lacks(coin)))
+                foreach (var coin in entry.Change.Where(coin => !_spenders.ContainsKey(coin.Output) && !list.Lists(coin)))
                 {
-                    lacked.Add(entry);
-                    change += coin.Amount;
+                    if (list.WouldList(coin)) lacked.Add(entry);
+                    change.Add(coin);
                 }
             }
 

@@ -97,19 +97,16 @@ internal sealed class PaymentSigner(
         if (await turn.ReadAfterSubmissions(cancellation) is var newer && newer != coins && TryFewCoins(coins = newer) is { } later)
             return later;
 
-        // Payments only lower a balance, so an order that exceeds everything is refused whichever of them the node lacks.
         var (lacked, change) = turn.Own.FindLacked(coins);
-        var mayBeAffordable = _isAffordable || order.PaysAll
-            || Funds.Sum(record.Unpaid) <= change + coins.Facts.Available + coins.Facts.Waiting;
+        var facts = lacked.Count == 0 ? coins.Unspent() : coins.After(await GiveLacked(lacked, cancellation), change);
+        var mayBeAffordable = _isAffordable || order.PaysAll || Funds.Sum(record.Unpaid) <= (UInt128)facts.Available + facts.Waiting;
         if (lacked.Count > 0 && mayBeAffordable)
         {
-            turn.Invalidate();
-            foreach (var transaction in lacked.Take(MaxParents)) await watch.Ask(transaction, cancellation);
             Obstacle = NodeIsBehind;
             return null;
         }
 
-        var funds = await Funds.Of(mayBeAffordable ? coins.Unspent() : coins.Facts, node, key, order, cancellation);
+        var funds = await Funds.Of(facts, node, key, order, cancellation);
         FundsRefusal? refusal = null;
         if (!_isAffordable)
             _coinsToJoin = funds.Plan(record.Unpaid, out refusal).Sum(one => one.Payees == 0 ? one.Payment.Transaction.Inputs.Count : 0);
@@ -127,6 +124,19 @@ internal sealed class PaymentSigner(
         if (await record.Refresh(cancellation)) return null;
         if (Joins.NextNote(_coinsToJoin) is { } progress) note(progress);
         return Reserve(steps, funds);
+    }
+
+    /// <summary>Submits the wallet's transactions that a list lacks. Returns those that a node has, and that have no rival.</summary>
+    private async Task<List<Transaction>> GiveLacked(List<Transaction> lacked, CancellationToken cancellation)
+    {
+        turn.Invalidate();
+        var accepted = new List<Transaction>();
+        foreach (var transaction in lacked.Take(MaxParents))
+        {
+            if ((await watch.Ask(transaction, cancellation)).Kind <= FateKind.Pending) accepted.Add(transaction);
+        }
+
+        return accepted;
     }
 
     /// <summary>Pays a whole order with a few coins that no other call has taken. Returns null if they do not suffice.</summary>
