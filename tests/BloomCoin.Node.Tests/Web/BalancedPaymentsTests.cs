@@ -1,15 +1,18 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using System.Reflection;
 using System.Runtime.Versioning;
 using BloomCoin.Api;
 using BloomCoin.Chain;
+using BloomCoin.Client;
 using BloomCoin.Keys;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Wallet;
+using BloomCoin.Web.Tests;
 
 namespace BloomCoin.Node.Tests.Web;
 
-/// <summary>One key with one coin pays through nginx, with round robin over three sealers of which one is 40 ms away.</summary>
+/// <summary>One key pays at three real sealers, through round robin and through a rate limit.</summary>
 [Trait("Needs", "Time"), Trait("Needs", "Proxies"), Trait("Part", "Shipping"), UnsupportedOSPlatform("windows")]
 public sealed class BalancedPaymentsTests(ITestOutputHelper output)
 {
@@ -63,5 +66,67 @@ public sealed class BalancedPaymentsTests(ITestOutputHelper output)
             output.WriteLine($"{what}: {watch.Elapsed.TotalSeconds:0.0} s");
             watch.Restart();
         }
+    }
+
+    [Fact, NeedsLinux("nginx")]
+    public async Task A_wallet_whose_Orleans_calls_go_to_each_sealer_in_turn_pays_each_order_once()
+    {
+        await using var network = await BalancedNetwork.Start("nginx", coins: 1, distance: TimeSpan.FromMilliseconds(40));
+        await using ConnectedClient first = await Connect(0), second = await Connect(1), last = await Connect(BalancedNetwork.Last);
+        var node = DispatchProxy.Create<IWalletNode, RoundRobin>();
+        ((RoundRobin)node).Nodes = [.. new[] { first, second, last }.Select(client => new OrleansWalletNode(client.Node))];
+        using var wallet = new BloomWallet(node, network.Payer, new MemoryJournal());
+        await PayAndSend(wallet, network, orders: 100);
+
+        Task<ConnectedClient> Connect(int number) => ConnectedClient.With(
+            ("Bloom:Client:Gateways:0", network.Sealers[number].Ports.ClientAddress), ("Bloom:Client:Token", NodeProcess.Token));
+    }
+
+    [Theory, InlineData(429), InlineData(503), NeedsLinux("nginx")]   // neither answer has Retry-After
+    public async Task Orders_are_paid_once_through_the_rate_limit_of_nginx(int status)
+    {
+        await using var network = await BalancedNetwork.Start("nginx", coins: 10);
+        await using var proxy = await ProxyProcess.Nginx(new Uri($"http://{network.Sealers[0].Ports.HttpEndpoint}"), $$"""
+            limit_req_zone $binary_remote_addr zone=all:1m rate=20r/s;
+            limit_req_status {{status}};
+            server { listen 80; limit_req zone=all burst=3 nodelay; location / { proxy_pass http://127.0.0.1:8080; } }
+            """);
+        var notes = new ConcurrentQueue<string>();
+        using var api = new NodeApi(new Uri($"http://127.0.0.1:{proxy.Address.Port}"), NodeProcess.Token, TimeProvider.System)
+        {
+            OnNote = notes.Enqueue,
+        };
+        using var wallet = new BloomWallet(api, network.Payer, new MemoryJournal());
+        await PayAndSend(wallet, network, orders: 20);
+        Assert.Contains(notes, note => note.Contains($"{status}", StringComparison.Ordinal));
+    }
+
+    /// <summary>Pays ten orders at a time. Every other one is only sent, and not repeated.</summary>
+    private static async Task PayAndSend(BloomWallet wallet, BalancedNetwork network, int orders)
+    {
+        using var customer = PrivateKey.Generate();
+        await Parallel.ForAsync(1, orders + 1, new ParallelOptions { MaxDegreeOfParallelism = 10 }, async (number, cancellation) =>
+        {
+            var order = new WalletOrder(new Payee(customer.Address, (ulong)number));
+            if (number % 2 == 0) await wallet.Send($"{number}", order, TimeSpan.Zero, cancellation);
+            else Assert.NotNull((await wallet.Pay($"{number}", order, cancellation)).Receipt);
+        });
+
+        using var node = new NodeApi(network.Address, NodeProcess.Token, TimeProvider.System);
+        await Eventually.Passes(async () => Assert.Equal(
+            (ulong)(orders * (orders + 1) / 2),
+            (await node.Get($"addresses/{customer.Address}", ApiJson.Default.BalanceFacts, default)).Total));
+    }
+
+#pragma warning disable CA1852 // DispatchProxy derives a class from it.
+    internal class RoundRobin : DispatchProxy
+#pragma warning restore CA1852
+    {
+        private int _calls;
+
+        public IWalletNode[] Nodes { get; set; } = [];
+
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) =>
+            targetMethod!.Invoke(Nodes[Interlocked.Increment(ref _calls) % Nodes.Length], args);
     }
 }
