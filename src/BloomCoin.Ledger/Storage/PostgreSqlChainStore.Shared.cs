@@ -9,20 +9,20 @@ internal sealed partial class PostgreSqlChainStore
 {
     public override Task<IReadOnlyList<Unspent>> ReadUnspent(
         Hash256 address, OutPoint? after, int count, CancellationToken cancellation = default) => Read(
-        db => db.All(Ledger.SelectUnspent, StoredRows.UnspentOf,
+        db => db.All(layout.SelectUnspent, StoredRows.UnspentOf,
             ("@address", address.ToArray()), ("@txid", after?.TxId.ToArray() ?? []), ("@position", after?.Index ?? -1L), ("@count", count)),
         cancellation);
 
     public override Task<IReadOnlyList<Unspent>> ReadLargest(
         Hash256 address, Unspent? after, int count, CancellationToken cancellation = default) => ReadRows(
-        new(Ledger.SelectLargest,
+        new(layout.SelectLargest,
             ("@address", address.ToArray()), ("@amount", (long?)after?.Amount ?? long.MaxValue),
             ("@txid", after?.Output.TxId.ToArray() ?? []), ("@position", after?.Output.Index ?? 0L), ("@count", count)),
         (_, row) => StoredRows.UnspentOf(row), cancellation);
 
     protected override async Task<AddressPayment[]> ReadHistory(StoreSession db, Hash256 address, TransactionPlace before, int count) =>
     [
-        .. await db.All(Ledger.SelectHistory, StoredRows.HistoryOf,
+        .. await db.All(layout.SelectHistory, StoredRows.HistoryOf,
             ("@address", address.ToArray()), ("@height", before.Height), ("@position", before.Position), ("@count", count)),
     ];
 

@@ -144,6 +144,28 @@ internal sealed class PostgreSqlLayout(string isOwned) : LedgerStatements(isOwne
     private const string WithBlock =
         "JOIN best_chain p ON p.height = m.height JOIN header h ON h.id = p.header_id JOIN body b ON b.header_id = h.id";
 
+    /// <summary>Who is on the other side of a transaction of an address: the payees if the address pays, otherwise the payers.</summary>
+    private const string OtherSide = """
+        SELECT o.address FROM history o
+        WHERE o.height = y.height AND o.position = y.position AND (o.sent > 0) <> (y.sent > 0) AND o.received + o.sent > 0
+        """;
+
+    /// <summary>One page of the transactions of an address.</summary>
+    public string SelectHistory { get; } = $"""
+        {UseIndexes};
+        SELECT y.height, y.position, y.txid, y.received, y.sent, h.bytes, y.balance,
+            ({OtherSide} ORDER BY o.address LIMIT 1), ({OtherSide} LIMIT 1 OFFSET 1) IS NOT NULL
+        FROM history y JOIN best_chain c ON c.height = y.height JOIN header h ON h.id = c.header_id
+        WHERE {isOwned} AND (y.height, y.position) < (@height, @position)
+        ORDER BY y.height DESC, y.position DESC LIMIT @count
+        """;
+
+    /// <summary>One page of an address's unspent outputs.</summary>
+    public required string SelectUnspent { get; init => field = $"{UseIndexes};\n{value}"; }
+
+    /// <summary>The same, largest first.</summary>
+    public required string SelectLargest { get; init => field = $"{UseIndexes};\n{value}"; }
+
     /// <summary>Outputs in the order of their txids and positions; a row of NULLs for one that is not on the best chain.</summary>
     public string SelectCoins => field ??= $"""
         {UseIndexes};

@@ -75,13 +75,7 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
 
     private const int Busy = 5, Locked = 6, Corrupt = 11, NoDatabase = 26;   // https://www.sqlite.org/rescode.html
 
-    internal static readonly LedgerStatements Statements = new()
-    {
-        SelectUnspent = SqliteQueries.SelectUnspent,
-        SelectLargest = SqliteQueries.SelectLargest,
-        SelectHolder = SelectHolder,
-        CutHistory = CutHistory,
-    };
+    internal static readonly LedgerStatements Statements = new() { SelectHolder = SelectHolder, CutHistory = CutHistory };
 
     /// <summary>How long a probe waits for another write.</summary>
     private static readonly TimeSpan UsualWrite = TimeSpan.FromSeconds(1);

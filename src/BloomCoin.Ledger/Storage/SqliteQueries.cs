@@ -33,12 +33,12 @@ internal static class SqliteQueries
     /// SQLite does not search an index for a pair of values that ends in the id, so the rest of the previous page's group is a query of
     /// its own.
     /// </remarks>
-    internal const string SelectUnspent = $"""
+    private const string SelectUnspent = $"""
         {Owned} AND prefix = substr(@txid, 1, 6) AND id > coalesce({After}, 0) UNION ALL
         {Owned} AND prefix > coalesce(substr(@txid, 1, 6), x'') ORDER BY prefix, id LIMIT @count
         """;
 
-    internal const string SelectLargest = $"""
+    private const string SelectLargest = $"""
         {Owned} AND amount = @amount AND id < coalesce({After}, 1 << 62) UNION ALL
         {Owned} AND amount < @amount ORDER BY amount DESC, id DESC LIMIT @count
         """;
