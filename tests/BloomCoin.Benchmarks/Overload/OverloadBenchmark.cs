@@ -33,12 +33,9 @@ internal sealed class OverloadBenchmark(string name, Deployment network)
         else await Measure("starved", () => Deployment.OnSqlite(Plan with { Sealers = 1 }), run => run.MeasureSingles(quota));
     }
 
-    private static bool IsChosen(string variable, string title) =>
-        Environment.GetEnvironmentVariable(variable)?.Split(',').Any(part => title.Contains(part, StringComparison.Ordinal)) != false;
-
     private static async Task Measure(string name, Func<Task<Deployment>> start, Func<OverloadBenchmark, Task> rows)
     {
-        if (!IsChosen("BLOOM_BENCH_NETWORKS", name)) return;
+        if (!RowFilter.HasNetwork(name)) return;
         await using var network = await start();
 
         // Repeated payments overtake each other, so no payment may spend the change of a recent one.
@@ -87,7 +84,7 @@ internal sealed class OverloadBenchmark(string name, Deployment network)
     }
 
     private Task MeasureChosen(string title, Func<CancellationToken, Task> send) =>
-        IsChosen("BLOOM_BENCH_PARTS", title) ? MeasureRow(title, send) : Task.CompletedTask;
+        RowFilter.HasPart(title) ? MeasureRow(title, send) : Task.CompletedTask;
 
     /// <summary>Prints the row of a load, and returns the payments that became final in a second.</summary>
     private async Task<double> MeasureRow(string title, Func<CancellationToken, Task> send)

@@ -25,12 +25,9 @@ internal sealed class ReadersBenchmark(string name, Deployment network, NodeUnde
         await Measure("four", settings => Deployment.OnSqlite(new(Sizes.Nodes(4, needed: 2), MinBlockTimeMs: 200), settings));
     }
 
-    private static bool IsChosen(string variable, string title) =>
-        Environment.GetEnvironmentVariable(variable)?.Split(',').Any(part => title.Contains(part, StringComparison.Ordinal)) != false;
-
     private static async Task Measure(string name, Func<string[], Task<Deployment>> start)
     {
-        if (!IsChosen("BLOOM_BENCH_NETWORKS", name)) return;
+        if (!RowFilter.HasNetwork(name)) return;
         await using var network = await start([Deployment.Untrusting, .. ReadLoad.Settings]);
         var chain = await Fill(network);
         var run = new ReadersBenchmark(name, network, await network.AddReader(ReadLoad.Settings), chain);
@@ -76,7 +73,7 @@ internal sealed class ReadersBenchmark(string name, Deployment network, NodeUnde
     private async Task MeasureRow(ReadKind kind, int clients, ReadManner manner = ReadManner.WithToken)
     {
         var title = $"{kind}: {clients} {manner}";
-        if (!IsChosen("BLOOM_BENCH_PARTS", title)) return;
+        if (!RowFilter.HasPart(title)) return;
         var (_, control, _) = await Load(follower, kind, clients, manner);
         var (own, all) = (await CountOwnBlocks(), await network.Sum("bloom_miner_blocks"));
         var (load, till, megabytes) = await Load(network.Entries[0], kind, clients, manner);
