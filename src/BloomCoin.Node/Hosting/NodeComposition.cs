@@ -84,7 +84,7 @@ internal sealed class NodeComposition(
         var gateway = configuration.Bind<GatewayOptions>(GatewayOptions.Section);
         if (gateway.AllowPrivateAddresses is { } allowPrivate) builder.Services.AddSingleton(new AddressBookSettings(allowPrivate));
 
-        // On PostgreSQL, a read spends about half of its time waiting for the database.
+        // On PostgreSQL, a read leaves its core free while it waits for the database.
         var permits = ReadLimiter.Cores * (storage.DataDirectory is null ? 2 : 1);
         builder.Services.AddSingleton(services => new ReadLimiter(services.GetRequiredService<TimeProvider>(), permits));
         builder.UseOrleans(silo =>
