@@ -96,6 +96,19 @@ public sealed class CallerTests
     }
 
     [Fact]
+    public async Task Long_reads_do_not_use_up_the_limit_of_a_payer_at_their_address()
+    {
+        using var web = await WebServer.Start(requestsPerSecond: 1);
+        var reads = await Task.WhenAll(Enumerable.Range(0, 50).Select(_ => web.Get("/api/v1/peers")));
+        Assert.Contains(reads, read => read.StatusCode == HttpStatusCode.TooManyRequests);
+
+        var others = await Task.WhenAll(Enumerable.Range(0, 5).Select(_ => web.Get("/api/v1/network")));
+        Assert.All(others, other => Assert.Equal(HttpStatusCode.OK, other.StatusCode));
+        others = await Task.WhenAll(Enumerable.Range(0, 50).Select(_ => web.Get("/api/v1/network")));
+        Assert.Contains(others, other => other.StatusCode == HttpStatusCode.TooManyRequests);
+    }
+
+    [Fact]
     public async Task Clients_behind_an_unknown_proxy_do_not_use_up_the_limit_of_the_machine_itself()
     {
         using var web = await WebServer.Start(requestsPerSecond: 1);

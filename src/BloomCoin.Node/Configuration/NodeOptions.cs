@@ -248,8 +248,8 @@ public sealed class HttpOptions
     public IReadOnlyList<string> TrustedProxies { get; init; } = [];
 
     /// <summary>
-    /// The API requests per second that one address, or IPv6 /64, may make without a token. Up to five seconds of unused requests can be
-    /// saved.
+    /// The API requests per second that one address, or IPv6 /64, may make without a token. Long reads count separately from the other
+    /// requests. Up to five seconds of unused requests can be saved.
     /// </summary>
     [Range(1, 1_000_000), Description("1 to 1000000 requests per second")]
     public int RequestsPerSecond { get; init; } = 200;

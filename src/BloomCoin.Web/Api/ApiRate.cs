@@ -9,6 +9,7 @@ namespace BloomCoin.Web.Api;
 /// a token have no limit: an operator's own services may need any rate.
 /// </summary>
 /// <remarks>
+/// Long reads count separately, so that readers who repeat refused requests leave a payer at their address its whole rate.
 /// An address is removed when its tokens are full again, so remote clients can only use memory for the addresses of the last seconds.
 /// ASP.NET's own middleware never disposes its limiter, whose timer would keep a stopped host in memory.
 /// </remarks>
@@ -20,8 +21,8 @@ internal sealed class ApiRate(WebSettings settings) : IMiddleware, IDisposable
     /// <summary>The number of seconds for which unused requests are saved.</summary>
     private const int Burst = 5;
 
-    private readonly PartitionedRateLimiter<CallerAccount> _limiter = PartitionedRateLimiter.Create((CallerAccount caller) =>
-        RateLimitPartition.GetTokenBucketLimiter(caller, _ => new TokenBucketRateLimiterOptions
+    private readonly PartitionedRateLimiter<Bucket> _limiter = PartitionedRateLimiter.Create((Bucket bucket) =>
+        RateLimitPartition.GetTokenBucketLimiter(bucket, _ => new TokenBucketRateLimiterOptions
         {
             TokenLimit = Burst * settings.RequestsPerSecond,
             TokensPerPeriod = settings.RequestsPerSecond,
@@ -29,7 +30,7 @@ internal sealed class ApiRate(WebSettings settings) : IMiddleware, IDisposable
         }));
 
     public Task InvokeAsync(HttpContext context, RequestDelegate next) =>
-        context.GetEndpoint()?.Metadata.Contains(Limited) != true || context.HasToken || TryTake(CallerAccount.Of(context))
+        context.GetEndpoint()?.Metadata.Contains(Limited) != true || context.HasToken || TryTake(context)
             ? next(context)
             : Refuse(context);
 
@@ -45,9 +46,11 @@ internal sealed class ApiRate(WebSettings settings) : IMiddleware, IDisposable
         await TypedResults.Problem(detail, statusCode: StatusCodes.Status429TooManyRequests).ExecuteAsync(context);
     }
 
-    private bool TryTake(CallerAccount caller)
+    private bool TryTake(HttpContext context)
     {
-        using var lease = _limiter.AttemptAcquire(caller);
+        using var lease = _limiter.AttemptAcquire(new(CallerAccount.Of(context), RouteCost.Of(context) == RouteCost.Long));
         return lease.IsAcquired;
     }
+
+    private readonly record struct Bucket(CallerAccount Caller, bool IsForLongReads);
 }

@@ -3,15 +3,11 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace BloomCoin.Web.Api;
 
-/// <summary>
-/// Runs each request that reads as a long read of the <see cref="ReadLimiter"/>, unless its route is declared short. A request reads if it
-/// is a GET, or needs no more than the right to read.
-/// </summary>
+/// <summary>Runs each request that reads as a long read of the <see cref="ReadLimiter"/>, unless its route is declared short.</summary>
 internal sealed class ReadGate(ReadLimiter limiter, NodeProblems problems) : IMiddleware
 {
     public Task InvokeAsync(HttpContext context, RequestDelegate next) =>
-        context.GetEndpoint() is RouteEndpoint route && route.Metadata.GetMetadata<RouteCost>() is var cost && cost != RouteCost.Short
-        && (HttpMethods.IsGet(context.Request.Method) || RightRequirement.Of(context).Right == Right.Read)
+        RouteCost.Of(context) is var cost && cost != RouteCost.Short
             ? Read(context, next, isForPayment: cost == RouteCost.Payment)
             : next(context);
 
@@ -68,10 +64,17 @@ internal sealed class ReadGate(ReadLimiter limiter, NodeProblems problems) : IMi
     }
 }
 
-/// <summary>The metadata by which a route differs from an ordinary long read.</summary>
+/// <summary>How much a request reads. A route declares its cost as metadata, unless it is an ordinary long read.</summary>
 internal sealed class RouteCost
 {
-    public static readonly RouteCost Short = new(), Payment = new();
+    public static readonly RouteCost Short = new(), Payment = new(), Long = new();
+
+    /// <remarks>A request reads if it is a GET, or needs no more than the right to read. Any other request counts as short.</remarks>
+    public static RouteCost Of(HttpContext context) =>
+        context.GetEndpoint() is RouteEndpoint route
+        && (HttpMethods.IsGet(context.Request.Method) || RightRequirement.Of(context).Right == Right.Read)
+            ? route.Metadata.GetMetadata<RouteCost>() ?? Long
+            : Short;
 }
 
 /// <summary>Lets routes declare their cost.</summary>
