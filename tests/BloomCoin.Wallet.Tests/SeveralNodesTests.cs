@@ -118,6 +118,28 @@ public sealed class SeveralNodesTests : IDisposable
         Assert.Equal(amounts, network.PaidTo(TestBlocks.Bob));
     }, seeds: 6);
 
+    [Fact]   // the nodes count the first change although it is too small for their lists, and they lack the second payment
+    public void A_refusal_counts_small_change_once() => Search((random, time) =>
+    {
+        var network = new LaggingNetwork(random, time, _key.Address, Enumerable.Repeat(Coin, 1010))
+        {
+            LongestLag = 5000,
+            BlockMilliseconds = 600_000,
+        };
+        using var node = network.Connect();
+        using var wallet = new BloomWallet(node, _key, new MemoryJournal());
+        var order = new WalletOrder(new Payee(TestBlocks.Bob, Coin / 2));
+        time.Run(async () =>
+        {
+            await Task.Delay(TimeSpan.FromSeconds(6), time);
+            await wallet.Send("first", order, TimeSpan.Zero);
+            await Task.Delay(TimeSpan.FromSeconds(6), time);
+            await wallet.Send("second", order, TimeSpan.Zero);
+            var refusal = await Assert.ThrowsAsync<PaymentException>(() => wallet.Pay("third", new Payee(TestBlocks.Bob, 2000 * Coin)));
+            Assert.Contains(" 1008.9999", refusal.Message, StringComparison.Ordinal);
+        });
+    }, seeds: 6);
+
     [Fact]
     public void Orders_that_wait_together_share_one_read_of_the_coins()
     {

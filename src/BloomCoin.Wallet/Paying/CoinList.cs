@@ -32,14 +32,20 @@ internal sealed class CoinList
     /// <summary>Returns the answer without the coins that the wallet has spent.</summary>
     public AvailableFacts Unspent() => Without(_own.Spends);
 
-    /// <summary>Returns the most that the key can have once the node has some transactions. It only serves to refuse an order.</summary>
+    /// <summary>Returns the same with change that the node is known to lack. It only serves to explain a refusal.</summary>
+    public AvailableFacts UnspentWith(IEnumerable<SpendableCoin> change)
+    {
+        var (rest, more) = (Unspent(), ToFacts(change));
+        return rest with { Outputs = [.. rest.Outputs, .. more], Available = ulong.CreateSaturating((UInt128)rest.Available + Sum(more)) };
+    }
+
+    /// <summary>Returns the most units that the key can have once the node has some transactions.</summary>
     /// <param name="accepted">The transactions, which another node has accepted.</param>
-    /// <param name="change">The wallet's change that is not listed.</param>
-    public AvailableFacts After(IEnumerable<Transaction> accepted, IEnumerable<SpendableCoin> change)
+    /// <param name="change">The wallet's change that is not listed. The node may have counted small change already.</param>
+    public UInt128 MostAfter(IEnumerable<Transaction> accepted, IEnumerable<SpendableCoin> change)
     {
         var rest = Without(accepted.SelectMany(one => one.Inputs, (_, input) => input.Spends).ToHashSet().Contains);
-        List<AvailableOutputFacts> more = [.. change.Select(coin => new AvailableOutputFacts($"{coin.Output}", coin.Amount, true))];
-        return rest with { Outputs = [.. rest.Outputs, .. more], Available = ulong.CreateSaturating((UInt128)rest.Available + Sum(more)) };
+        return (UInt128)rest.Available + rest.Waiting + Sum(ToFacts(change));
     }
 
     /// <summary>Returns a few coins that the wallet has not spent: the largest confirmed ones, and then pending ones.</summary>
@@ -56,6 +62,9 @@ internal sealed class CoinList
 
     /// <summary>Returns whether a node that has a coin lists it: the coin is large enough, and cannot be waiting for a block.</summary>
     public bool WouldList(SpendableCoin coin) => (_isWhole || coin.Amount > Coins[^1].Amount) && coin.Amount > Facts.Waiting;
+
+    private static List<AvailableOutputFacts> ToFacts(IEnumerable<SpendableCoin> change) =>
+        [.. change.Select(coin => new AvailableOutputFacts($"{coin.Output}", coin.Amount, true))];
 
     private static ulong Sum(IEnumerable<AvailableOutputFacts> outputs) =>
         ulong.CreateSaturating(outputs.Aggregate(UInt128.Zero, (sum, output) => sum + output.Amount));

@@ -98,14 +98,13 @@ internal sealed class PaymentSigner(
             return later;
 
         var (lacked, change) = turn.Own.FindLacked(coins);
-        var facts = lacked.Count == 0 ? coins.Unspent() : coins.After(await GiveLacked(lacked, cancellation), change);
-        var mayBeAffordable = _isAffordable || order.PaysAll || Funds.Sum(record.Unpaid) <= (UInt128)facts.Available + facts.Waiting;
-        if (lacked.Count > 0 && mayBeAffordable)
+        if (lacked.Count > 0 && MayBeAffordable(coins.MostAfter(await GiveLacked(lacked, cancellation), change)))
         {
             Obstacle = NodeIsBehind;
             return null;
         }
 
+        var facts = coins.UnspentWith(change.Where(coin => lacked.Exists(one => one.Id == coin.Output.TxId)));
         var funds = await Funds.Of(facts, node, key, order, cancellation);
         FundsRefusal? refusal = null;
         if (!_isAffordable)
@@ -125,6 +124,8 @@ internal sealed class PaymentSigner(
         if (Joins.NextNote(_coinsToJoin) is { } progress) note(progress);
         return Reserve(steps, funds);
     }
+
+    private bool MayBeAffordable(UInt128 units) => _isAffordable || order.PaysAll || Funds.Sum(record.Unpaid) <= units;
 
     /// <summary>Submits the wallet's transactions that a list lacks. Returns those that a node has, and that have no rival.</summary>
     private async Task<List<Transaction>> GiveLacked(List<Transaction> lacked, CancellationToken cancellation)
