@@ -51,16 +51,13 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
 
     public static async Task Run(string folder)
     {
-        static bool Has(string part) =>
-            Environment.GetEnvironmentVariable("BLOOM_BENCH_PARTS")?.Contains(part, StringComparison.Ordinal) != false;
-
         Console.WriteLine(
             "| load | system | final/s | final, ms: p50 | p99 | blocks/s | cores of a validator | resident MB | private MB |");
         Console.WriteLine("|---|---|---|---|---|---|---|---|---|");
         try
         {
-            var (isSteady, isRising) = (Has("steady"), Has("capacity"));
-            if (Has("burst")) await CompareBurst(folder);
+            var (isSteady, isRising) = (RowFilter.HasPart("steady"), RowFilter.HasPart("capacity"));
+            if (RowFilter.HasPart("burst")) await CompareBurst(folder);
             if (isSteady || isRising) await CompareWarm(folder, isSteady, isRising);
         }
         catch (TimeoutException stall)

@@ -14,8 +14,7 @@ internal static class LateBenchmark
         Sizes.Blocks(int.Parse(Environment.GetEnvironmentVariable("BLOOM_BENCH_BLOCKS") ?? "1000000", CultureInfo.InvariantCulture));
 
     /// <summary>Returns whether a part runs. A smoke run leaves out the replacement, because the new sealer waits for 15 s.</summary>
-    public static bool Includes(string part) =>
-        Environment.GetEnvironmentVariable("BLOOM_BENCH_PARTS")?.Split(',').Contains(part) ?? !(Sizes.IsSmoke && part == "replace");
+    public static bool Includes(string part) => RowFilter.HasPart(part, byDefault: !(Sizes.IsSmoke && part == "replace"));
 
     /// <param name="store">SQLite or PostgreSQL; null for both.</param>
     public static async Task Run(string? store)

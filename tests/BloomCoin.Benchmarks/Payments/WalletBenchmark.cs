@@ -20,9 +20,8 @@ internal static class WalletBenchmark
 
     public static async Task Run()
     {
-        var parts = (Environment.GetEnvironmentVariable("BLOOM_BENCH_PARTS") ?? "http,orleans").Split(',');
-        if (parts.Contains("http")) await OverHttp();
-        if (parts.Contains("orleans")) await ThroughOrleans();
+        if (RowFilter.HasPart("http")) await OverHttp();
+        if (RowFilter.HasPart("orleans")) await ThroughOrleans();
     }
 
     private static async Task OverHttp()

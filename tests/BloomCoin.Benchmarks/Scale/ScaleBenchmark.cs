@@ -5,12 +5,11 @@ internal static class ScaleBenchmark
 {
     public static async Task Run()
     {
-        var chosen = Environment.GetEnvironmentVariable("BLOOM_BENCH_PARTS")?.Split(',');
         (string Name, Func<Task> Run)[] parts =
             [("gateways", GatewaysBenchmark.Run), ("queries", QueriesBenchmark.Run), ("peers", PeersBenchmark.Run)];
         foreach (var part in parts)
         {
-            if (chosen?.Contains(part.Name) ?? true) await part.Run();
+            if (RowFilter.HasPart(part.Name)) await part.Run();
             else Console.WriteLine($"BLOOM_BENCH_PARTS leaves out the part {part.Name}.");
         }
     }
