@@ -86,7 +86,7 @@ public sealed class BalancedPaymentsTests(ITestOutputHelper output)
     public async Task Orders_are_paid_once_through_the_rate_limit_of_nginx(int status)
     {
         await using var network = await BalancedNetwork.Start("nginx", coins: 10);
-        await using var proxy = await ProxyProcess.Nginx(new Uri($"http://{network.Sealers[0].Ports.HttpEndpoint}"), $$"""
+        await using var proxy = await ProxyProcess.Nginx(network.Address, $$"""
             limit_req_zone $binary_remote_addr zone=all:1m rate=20r/s;
             limit_req_status {{status}};
             server { listen 80; limit_req zone=all burst=3 nodelay; location / { proxy_pass http://127.0.0.1:8080; } }
