@@ -45,7 +45,7 @@ public sealed class Purse
     public Purse For(PrivateKey key) =>
         new(_largest, Total, Count) { MaxSignedBytes = key.Signer?.Agent is null ? Payment.MaxLength : SshAgent.MaxSignedBytes };
 
-    /// <summary>Returns what is left after a payment, its change included.</summary>
+    /// <summary>Returns what is left after a payment, including the payment's change.</summary>
     /// <remarks>Assumes that the coins beyond the largest ones are as large as the smallest of these, and that one has the rest.</remarks>
     public Purse After(Payment payment)
     {
