@@ -33,10 +33,10 @@ internal sealed class SimulatedTime : TimeProvider
     public override long GetTimestamp() => Interlocked.Read(ref _now);
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-        Add(new Timer { Fire = () => callback(state), IsAwaited = true }, dueTime);
+        Add(() => callback(state), dueTime, isAwaited: true);
 
     /// <summary>Plans an event for which no call waits.</summary>
-    public IDisposable After(TimeSpan delay, Action action) => Add(new Timer { Fire = action }, delay);
+    public IDisposable After(TimeSpan delay, Action action) => Add(action, delay, isAwaited: false);
 
     /// <summary>Runs work to its end, which must come within a simulated hour.</summary>
     public void Run(Func<Task> work)
@@ -64,12 +64,13 @@ internal sealed class SimulatedTime : TimeProvider
         }
     }
 
-    private Timer Add(Timer timer, TimeSpan delay)
+    private Timer Add(Action fire, TimeSpan delay, bool isAwaited)
     {
+        var timer = new Timer { Fire = fire };
         lock (_timers)
         {
             _timers.Enqueue(timer, (_now + delay.Ticks, _number++));
-            if (timer.IsAwaited) _awaited.Enqueue(timer);
+            if (isAwaited) _awaited.Enqueue(timer);
         }
 
         return timer;
@@ -94,8 +95,6 @@ internal sealed class SimulatedTime : TimeProvider
     {
         /// <summary>Null once it has fired, or is disposed.</summary>
         public Action? Fire { get; set; }
-
-        public bool IsAwaited { get; init; }
 
         public bool Change(TimeSpan dueTime, TimeSpan period) => throw new NotSupportedException();
 

@@ -16,8 +16,10 @@ internal class LedgerStatements(string isOwned = "address = @address", string pr
         """;
 
     /// <summary>The header, body and height of the block with a transaction, and its position there if the history has it.</summary>
-    public required string SelectHolder { get; init => field = preface + value; }
+    public required string SelectHolder { get; init => field = WithPreface(value); }
 
     /// <summary>Removes the blocks above a height from the history.</summary>
     public string CutHistory { get; init; } = "DELETE FROM history WHERE height > @height";
+
+    protected string WithPreface(string question) => preface + question;
 }

@@ -161,10 +161,10 @@ internal sealed class PostgreSqlLayout(string isOwned) : LedgerStatements(isOwne
         """;
 
     /// <summary>One page of an address's unspent outputs.</summary>
-    public required string SelectUnspent { get; init => field = $"{UseIndexes};\n{value}"; }
+    public required string SelectUnspent { get; init => field = WithPreface(value); }
 
     /// <summary>The same, largest first.</summary>
-    public required string SelectLargest { get; init => field = $"{UseIndexes};\n{value}"; }
+    public required string SelectLargest { get; init => field = WithPreface(value); }
 
     /// <summary>Outputs in the order of their txids and positions; a row of NULLs for one that is not on the best chain.</summary>
     public string SelectCoins => field ??= $"""
