@@ -5,7 +5,7 @@ namespace BloomCoin.Simulation.Tests;
 /// <summary>A short run of <c>./dev simulate procedures</c>. The seeds are fixed, so the results are the same on every machine.</summary>
 public sealed class ProceduresTests
 {
-    private static readonly int[] QuickNetworks = [0, 5];
+    public static TheoryData<int> OtherNetworks => [.. Enumerable.Range(0, Procedure.Networks.Count).Except([0, 5])];
 
     [Theory]
     [InlineData("1-open:Switch")]                                // the lost sealer is still a configured peer
@@ -23,11 +23,19 @@ public sealed class ProceduresTests
         Assert.True(result is { HasFailed: false, Case: null }, story);
     }
 
-    [Fact, Trait("Needs", "Time")]
-    public void Random_sequences_end_well_and_four_fifths_are_judged_whole() => Search(QuickNetworks);
+    [Theory, MemberData(nameof(OtherNetworks)), Trait("Needs", "Time"), Trait("Part", "Shipping")]
+    public void The_other_networks_fare_as_well(int number) => Random_sequences_end_well_and_most_are_judged_whole(number);
 
-    [Fact, Trait("Needs", "Time"), Trait("Part", "Shipping")]
-    public void The_other_networks_fare_as_well() => Search(Enumerable.Range(0, Procedure.Networks.Count).Except(QuickNetworks));
+    [Theory, InlineData(0), InlineData(5), Trait("Needs", "Time")]
+    public void Random_sequences_end_well_and_most_are_judged_whole(int number)
+    {
+        // With an only sealer, a fifth of all sequences meet a case of the fault model, and timing decides which. So it gets more of them.
+        var network = Procedure.Networks[number];
+        var (count, least) = network.Sealers == 1 ? (20, 13) : (5, 4);
+        var results = Enumerable.Range((5 * number) + 1, count).Select(network.Draw).Select(ProceduresScenario.Run).ToList();
+        if (results.Find(result => result.HasFailed) is { } failed) Assert.Fail($"{failed.Procedure}:\n{Tell(failed.Procedure).Story}");
+        Assert.InRange(results.Count(result => result.Case is null), least, count);
+    }
 
     [Theory, Trait("Needs", "Time")]
     [InlineData("1-open:CutQuorum,Switch,Heal,RestoreOwn", FaultModel.Lost)]
@@ -57,15 +65,6 @@ public sealed class ProceduresTests
         Assert.Equal(drawn.Steps, Procedure.Parse($"{drawn}")!.Steps);
         Assert.Equal($"{drawn}", $"{Procedure.Parse($"{drawn}")}");
         Assert.All(["", "5-open:Switch", "1-open", "1-open:3", "1-open:Switch:soon"], text => Assert.Null(Procedure.Parse(text)));
-    }
-
-    /// <remarks>The share counts over all networks, because timing decides which of a network's five sequences meet a case.</remarks>
-    private static void Search(IEnumerable<int> networks)
-    {
-        var results = networks.SelectMany(number => Enumerable.Range((5 * number) + 1, 5).Select(Procedure.Networks[number].Draw))
-            .Select(ProceduresScenario.Run).ToList();
-        if (results.Find(result => result.HasFailed) is { } failed) Assert.Fail($"{failed.Procedure}:\n{Tell(failed.Procedure).Story}");
-        Assert.InRange(results.Count(result => result.Case is null), 4 * results.Count / 5, results.Count);
     }
 
     private static (RehearsalResult Result, string? Story) Tell(Procedure procedure)

@@ -22,9 +22,13 @@ public sealed class SealersTests
     [InlineData("7-paused-back"), InlineData("4-killed-back")]
     public void Sealers_that_return_orphan_no_block(string network) => Assert.Equal(0, RunWell(network).Orphans);
 
-    [Fact, Trait("Part", "Shipping")]   // about one return in ten orphans a block, so a single seed would pass or fail by chance
-    public void A_distant_sealer_that_returns_seldom_orphans_a_block() =>
-        Assert.InRange(Enumerable.Range(1, 20).Sum(seed => RunWell("4-outpost-killed-back", seed).Orphans), 0, 5);
+    [Fact, Trait("Part", "Shipping")]   // about one return in fifteen orphans a block, so a single seed would pass or fail by chance
+    public void A_distant_sealer_that_returns_seldom_orphans_a_block()
+    {
+        var orphans = Enumerable.Range(1, 20).Select(seed => RunWell("4-outpost-killed-back", seed).Orphans).ToList();
+        Assert.All(orphans, count => Assert.InRange(count, 0, 1));
+        Assert.InRange(orphans.Sum(), 0, 5);
+    }
 
     [Fact, Trait("Part", "Shipping")]
     public void Sealers_that_wait_for_absent_ones_are_found_to_be_slow()
