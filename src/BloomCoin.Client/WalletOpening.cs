@@ -56,6 +56,7 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
             {
                 Status = HttpStatusCode.UnprocessableEntity,
                 Outcome = verdict.Outcome.ToString(),
+                Rule = verdict.Rule,
                 Rival = rival,
                 Cause = verdict.HasMissingInput() ? RefusalCause.MissingInput : null,
             };

@@ -16,7 +16,7 @@ public sealed class NodeException : Exception
     /// <summary>The outcome when the network or a full mempool wants a higher fee.</summary>
     internal const string FeeTooLow = "FeeTooLow";
 
-    /// <summary>The rule of the chain that an unknown input breaks.</summary>
+    /// <summary>The rule of the chain that an unknown input breaks, and a reward that is not mature.</summary>
     private const int SpendingRule = 6;
 
     /// <summary>A balancer answers 502 for a node that has just died, and gives the next request to another one.</summary>
@@ -45,6 +45,9 @@ public sealed class NodeException : Exception
     /// <summary>Why the node rejected a transaction: Invalid, Conflict, FeeTooLow or NotRelayed; null for other errors.</summary>
     public string? Outcome { get; init; }
 
+    /// <summary>The number of the chain's rule that the rejected transaction breaks; 0 or null if it breaks none.</summary>
+    public int? Rule { get; init; }
+
     /// <summary>The block that spends an output of the rejected transaction otherwise; null if there is none.</summary>
     public BlockPlaceFacts? Rival { get; init; }
 
@@ -71,10 +74,8 @@ public sealed class NodeException : Exception
     internal HttpStatusCode? ProxyStatus { get; private init; }
 
     /// <summary>Whether the node refuses coins that another node has listed, and that no block is known to spend.</summary>
-    /// <remarks>Nodes before version 0.12.0 name no cause. A wallet's own transactions break their rule 6 in no other way.</remarks>
+    /// <remarks>No cause is named before version 0.12.0, or for a reward that is mature only at a node with a further block.</remarks>
     internal bool LacksInput => Rival is null && (Cause == RefusalCause.MissingInput || Rule == SpendingRule);
-
-    private int? Rule { get; init; }
 
     /// <summary>Whether a redirect names another address of the node, without which the request cannot succeed.</summary>
     internal bool HasMoved { get; init; }

@@ -29,6 +29,22 @@ public sealed class WalletNodeTests : IDisposable
         Assert.Equal(payment.Id.ToString(), (await api.Submit(payment, CancellationToken.None)).Txid);
     }
 
+    [Fact]   // the node that has listed the reward has one more block
+    public async Task Through_Orleans_a_reward_that_is_not_yet_mature_at_a_node_is_offered_again()
+    {
+        _node.Own(_key.Address, 1000);
+        _node.JudgeTransaction = transaction =>
+        {
+            if (_node.Submitted.Count == 1)
+                return new(transaction.Id, SubmitOutcome.Invalid, 6, "input 0 spends a coinbase output after 6 blocks, not 7");
+            _node.Add(TestBlocks.On(Chain[^1], 1, transaction).Bytes.ToArray());
+            return new(transaction.Id, SubmitOutcome.Confirmed, 0, "", Height: 10);
+        };
+        using var wallet = _node.OpenWallet(_key, new MemoryJournal());
+        var paid = (await wallet.Pay("one", new Payee(TestBlocks.Bob, 100))).Parts[0].Transaction.Id;
+        Assert.Equal([paid, paid], _node.Submitted.Select(sent => sent.Id));
+    }
+
     [Fact]
     public async Task Through_Orleans_a_failure_is_no_refusal_and_a_final_rival_leads_to_another_payment()
     {
