@@ -23,6 +23,9 @@ public sealed class PayingScenario
     /// <summary>Whether the node has given the answer that allows the wallet to replace its newest transaction.</summary>
     private bool _isReplaceable;
 
+    /// <summary>The same before the last answer.</summary>
+    private bool _wasReplaceable;
+
     public PayingScenario(string name)
     {
         var scenario = All[name];
@@ -58,27 +61,27 @@ public sealed class PayingScenario
     public ScenarioAnswer Find(string txid) => Answer(txid, isSubmission: false);
 
     /// <summary>Tells the scenario that the wallet was killed or reloaded before it could read the last answer.</summary>
-    public void LoseAnswer() => _isReplaceable = false;
+    public void LoseAnswer() => _isReplaceable = _wasReplaceable;
 
     private ScenarioAnswer Answer(string txid, bool isSubmission)
     {
         lock (_turn)
         {
-            var isFirst = !_txids.Contains(txid);
-            if (isFirst)
+            if (!_txids.Contains(txid))
             {
                 if (_txids.Count > 0 && !_isReplaceable) _faults.Add($"{txid} was signed while {_txids[^1]} could still become final");
                 _txids.Add(txid);
                 _isReplaceable = false;
             }
 
+            _wasReplaceable = _isReplaceable;
             var situations = _situations[Math.Min(_txids.IndexOf(txid), _situations.Count - 1)];
             var situation = situations.Peek();
             var answer = isSubmission ? Submitted(txid, situation) : Found(txid, situation);
             if (answer.Status != 404 && situations.Count > 1) situations.Dequeue();
             if (txid != _txids[^1]) return answer;
             IsFinal |= situation == "final" && !isSubmission;
-            _isReplaceable |= answer.Status == 422 && (situation == "rival_final" || (isFirst && situation != "rival"));
+            _isReplaceable |= isSubmission && situation is "rival_final" or "malformed";
             return answer;
         }
     }
@@ -87,6 +90,9 @@ public sealed class PayingScenario
     {
         "unknown" or "pending" or "contested" => Ok(new { txid, was_held = situation != "unknown" }),
         "in_block" or "final" => Ok(new { txid, was_held = true, height = 7 }),
+        "403" => new(403, Problem, """{"status": 403, "detail": "this needs the right to pay", "right": "pay"}"""),
+        "429" => new(429, Problem, """{"status": 429, "detail": "too many requests"}"""),
+        "malformed" => new(422, Problem, """{"status": 422, "detail": "it has no outputs", "outcome": "Invalid", "rule": 3}"""),
         "conflict" => Refusal("Conflict"),
         "not_relayed" => Refusal("NotRelayed"),
         "fee_too_low" => Refusal("FeeTooLow"),
