@@ -16,6 +16,9 @@ internal static class AddressRoutes
     /// <summary>How often a page of outputs is read if a new block arrives each time.</summary>
     private const int MaxReads = 3;
 
+    /// <summary>Lets a wallet refuse an order before it signs. Afterwards, a refused submission would not prove that nobody is paid.</summary>
+    private const string MayPayHeader = "Bloom-May-Pay";
+
     public static void Map(IEndpointRouteBuilder api)
     {
         api.MapGet("/addresses/{address}", GetBalance).WithName("getBalance").WithSummary("Returns the balance of an address").WithTags("Addresses")
@@ -41,10 +44,13 @@ internal static class AddressRoutes
     }
 
     private static async Task<Results<Ok<AvailableFacts>, ProblemHttpResult>> GetAvailable(
-        IBloomClient node, [Description("An Ed25519 public key, 64 hexadecimal digits.")] string address, CancellationToken cancellation) =>
-        AddressText.TryParse(address, out var owner, out var fault)
-            ? TypedResults.Ok(AvailableFacts.Of(owner.ToString(), await node.Ledger.GetAvailable(owner, cancellation)))
-            : Problem.Malformed($"{address} {fault}");
+        HttpContext http, IBloomClient node,
+        [Description("An Ed25519 public key, 64 hexadecimal digits.")] string address, CancellationToken cancellation)
+    {
+        if (!AddressText.TryParse(address, out var owner, out var fault)) return Problem.Malformed($"{address} {fault}");
+        if (http.IsNodeClosed && !http.Has(Right.Pay)) http.Response.Headers[MayPayHeader] = "no";
+        return TypedResults.Ok(AvailableFacts.Of(owner.ToString(), await node.Ledger.GetAvailable(owner, cancellation)));
+    }
 
     private static async Task<Results<Ok<UnspentPage>, ProblemHttpResult>> ListUnspent(
         IBloomClient node,
