@@ -32,6 +32,8 @@ public static class WalletOpening
 /// <summary>Answers a wallet as the HTTP API would, and turns the failures of the client into those of that API.</summary>
 internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
 {
+    private volatile bool _mayPay;
+
     public async Task<(string Name, string Genesis)> GetNetwork(CancellationToken cancellation)
     {
         var identity = await Translate(node.Chain.GetIdentity(cancellation));
@@ -45,28 +47,26 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
         return funds;
     }
 
+    /// <remarks>An empty batch needs the same right as a payment, and changes nothing.</remarks>
+    public async Task CheckRightToPay(CancellationToken cancellation)
+    {
+        if (!_mayPay) await WithRightToPay(node.Transactions.Submit(TransactionBatch.Of([]), cancellation));
+        _mayPay = true;
+    }
+
     public async Task Submit(Transaction transaction, CancellationToken cancellation)
     {
-        try
+        var (verdict, rival) = await WithRightToPay(node.SubmitOne(transaction.Bytes, cancellation));
+        if (verdict.IsHeld()) return;
+        if (verdict.Outcome == SubmitOutcome.Invalid) await ThrowIfBehind(cancellation);
+        throw new NodeException($"the transaction was rejected: {verdict.Explain()}")
         {
-            var (verdict, rival) = await Translate(node.SubmitOne(transaction.Bytes, cancellation));
-            if (verdict.IsHeld()) return;
-            if (verdict.Outcome == SubmitOutcome.Invalid) await ThrowIfBehind(cancellation);
-            throw new NodeException($"the transaction was rejected: {verdict.Explain()}")
-            {
-                Status = HttpStatusCode.UnprocessableEntity,
-                Outcome = verdict.Outcome.ToString(),
-                Rule = verdict.Rule,
-                Rival = rival,
-                Cause = verdict.HasMissingInput() ? RefusalCause.MissingInput : null,
-            };
-        }
-        catch (UnauthorizedAccessException refusal)
-        {
-            // The call may be a repeated one, whose first attempt a silo with other rights has accepted.
-            if (await Find(transaction.Id, cancellation) is null)
-                throw new NodeException(refusal.Message, refusal) { Status = HttpStatusCode.Forbidden };
-        }
+            Status = HttpStatusCode.UnprocessableEntity,
+            Outcome = verdict.Outcome.ToString(),
+            Rule = verdict.Rule,
+            Rival = rival,
+            Cause = verdict.HasMissingInput() ? RefusalCause.MissingInput : null,
+        };
     }
 
     public async Task<TransactionStatus?> Find(Hash256 txid, CancellationToken cancellation)
@@ -93,18 +93,10 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
     public async Task<ulong?> FindFee(Transaction transaction, CancellationToken cancellation) =>
         TransactionFacts.Of(transaction, (await Translate(SpentOutputs.Resolve(node, [transaction], cancellation)))[0].Spent).Fee;
 
-    public async Task<TimeSpan?> FindBlockTime(CancellationToken cancellation)
-    {
-        try
-        {
-            var json = (await Translate(node.Chain.GetAmendments(cancellation))).Definition;
-            return json is null ? null : NetworkDefinition.Parse(Encoding.UTF8.GetBytes(json)).BusyBlockTime;
-        }
-        catch (Exception unknown) when (unknown is NotSupportedException or ArgumentException or TypeLoadException or FormatException)
-        {
-            return null;   // an older node has no such grain, and the definition of a newer one may have unknown fields
-        }
-    }
+    public async Task<TimeSpan?> FindBlockTime(CancellationToken cancellation) => (await FindDefinition(cancellation))?.BusyBlockTime;
+
+    public async Task<bool> HasFeeRate(int height, CancellationToken cancellation) =>
+        (await FindDefinition(cancellation))?.FeeRateAt(height) is not null;
 
     public async Task<Transaction?> Read(Hash256 txid, CancellationToken cancellation)
     {
@@ -155,6 +147,32 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
             or OrleansException or TimeoutException)
         {
             throw new NodeException(failure.Message, failure);
+        }
+    }
+
+    private async Task<T> WithRightToPay<T>(Task<T> submission)
+    {
+        try
+        {
+            return await Translate(submission);
+        }
+        catch (UnauthorizedAccessException refusal)
+        {
+            _mayPay = false;
+            throw new NodeException(refusal.Message, refusal) { Status = HttpStatusCode.Forbidden };
+        }
+    }
+
+    private async Task<NetworkDefinition?> FindDefinition(CancellationToken cancellation)
+    {
+        try
+        {
+            var json = (await Translate(node.Chain.GetAmendments(cancellation))).Definition;
+            return json is null ? null : NetworkDefinition.Parse(Encoding.UTF8.GetBytes(json));
+        }
+        catch (Exception unknown) when (unknown is NotSupportedException or ArgumentException or TypeLoadException or FormatException)
+        {
+            return null;   // an older node has no such grain, and the definition of a newer one may have unknown fields
         }
     }
 

@@ -4,8 +4,7 @@ namespace BloomCoin.Wallet;
 
 /// <summary>What a wallet needs of a node. This package implements it over HTTP, and BloomCoin.Client over Orleans.</summary>
 /// <remarks>
-/// Every failure is a <see cref="NodeException"/>. Only one that <see cref="NodeException.IsRefusal"/> proves that nothing was done.
-/// Each call may reach another node of the network.
+/// Every failure is a <see cref="NodeException"/>. Each call may reach another node of the network, or several of them.
 /// </remarks>
 public interface IWalletNode
 {
@@ -17,6 +16,12 @@ public interface IWalletNode
 
     /// <summary>Submits a transaction, and returns if the node has it now, pending or in a block.</summary>
     Task Submit(Transaction transaction, CancellationToken cancellation);
+
+    /// <summary>
+    /// Throws a refusal with the status 403 if the caller is known to lack the right to pay. A wallet calls this after
+    /// <see cref="GetAvailable"/> and before it stores a transaction, because a refused submission does not free an id.
+    /// </summary>
+    Task CheckRightToPay(CancellationToken cancellation) => Task.CompletedTask;
 
     /// <summary>Returns where a transaction is; null if it is neither pending nor on the best chain.</summary>
     Task<TransactionStatus?> Find(Hash256 txid, CancellationToken cancellation);
@@ -41,7 +46,13 @@ public interface IWalletNode
     /// <summary>Returns the time between blocks while payments wait; null if it is unknown.</summary>
     Task<TimeSpan?> FindBlockTime(CancellationToken cancellation) => Task.FromResult<TimeSpan?>(null);
 
-    /// <summary>Returns whether the sealers vote at a height. Only then does a wallet ask again for a receipt that a node lacks.</summary>
+    /// <summary>Returns whether the network demands a fee rate at a height. Without one, any fee is enough.</summary>
+    Task<bool> HasFeeRate(int height, CancellationToken cancellation) => Task.FromResult(false);
+
+    /// <summary>
+    /// Returns whether the sealers vote at a height. Only then does a wallet believe the first answer that names a final rival, and ask
+    /// again for a receipt that a node lacks.
+    /// </summary>
     Task<bool> HasVotes(int height, CancellationToken cancellation) => Task.FromResult(false);
 
     /// <summary>Returns whether an address has paid in one of its newest 1000 transactions.</summary>

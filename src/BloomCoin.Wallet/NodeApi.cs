@@ -44,9 +44,7 @@ public sealed class NodeApi : IDisposable
     /// <param name="node">The address, such as http://127.0.0.1:8080/.</param>
     /// <param name="token">The node's token; null if it has none.</param>
     /// <param name="time">The clock for pauses.</param>
-    /// <param name="handler">
-    /// Sends the requests, and is disposed with this object. It must not repeat a POST: a wallet counts its submissions.
-    /// </param>
+    /// <param name="handler">Sends the requests, and is disposed with this object.</param>
     public NodeApi(Uri node, string? token, TimeProvider time, HttpMessageHandler handler)
     {
         var http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };

@@ -16,8 +16,11 @@ public sealed class NodeException : Exception
     /// <summary>The outcome when the network or a full mempool wants a higher fee.</summary>
     internal const string FeeTooLow = "FeeTooLow";
 
-    /// <summary>The rule of the chain that an unknown input breaks, and a reward that is not mature.</summary>
-    private const int SpendingRule = 6;
+    /// <summary>The outcome when the transaction breaks a rule at the node's tip.</summary>
+    internal const string Invalid = "Invalid";
+
+    /// <summary>The rules of the chain that judge the bytes of a transaction alone.</summary>
+    private const int StructureRule = 1, FormRule = 3;
 
     /// <summary>A balancer answers 502 for a node that has just died, and gives the next request to another one.</summary>
     private const int BadGatewayAttempts = 3;
@@ -73,9 +76,11 @@ public sealed class NodeException : Exception
     /// <summary>The status with which a proxy has answered in place of the node; null if none has.</summary>
     internal HttpStatusCode? ProxyStatus { get; private init; }
 
-    /// <summary>Whether the node refuses coins that another node has listed, and that no block is known to spend.</summary>
-    /// <remarks>No cause is named before version 0.12.0, or for a reward that is mature only at a node with a further block.</remarks>
-    internal bool LacksInput => Rival is null && (Cause == RefusalCause.MissingInput || Rule == SpendingRule);
+    /// <summary>Whether every node rejects the transaction, whatever its chain, its mempool and its settings are.</summary>
+    internal bool IsInvalidEverywhere => Outcome == Invalid && Rule is StructureRule or FormRule;
+
+    /// <summary>Whether the caller lacks a right.</summary>
+    internal bool IsForbidden => Status is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden;
 
     /// <summary>Whether a redirect names another address of the node, without which the request cannot succeed.</summary>
     internal bool HasMoved { get; init; }
@@ -85,6 +90,8 @@ public sealed class NodeException : Exception
 
     internal static NodeException Lost(Uri node, Exception failure) =>
         new($"the connection to {node} was lost: {failure.Message}", failure);
+
+    internal static string LacksRight(string right) => $"the token in {ApiNames.TokenVariable} lacks the right to {right}";
 
     /// <summary>Describes an error that the node or a proxy in front of it has answered.</summary>
     /// <param name="answer">The answer.</param>
@@ -104,8 +111,7 @@ public sealed class NodeException : Exception
         if (pause < ShortestPause) pause = ShortestPause;
         var message = answer.StatusCode switch
         {
-            HttpStatusCode.Forbidden when problem is { Right: { } right } =>
-                $"the token in {ApiNames.TokenVariable} lacks the right to {right}",
+            HttpStatusCode.Forbidden when problem is { Right: { } right } => LacksRight(right),
             HttpStatusCode.Forbidden or HttpStatusCode.Unauthorized when problem is not null => hasToken
                 ? $"the node does not accept the token in {ApiNames.TokenVariable}"
                 : $"this needs the node's token in the environment variable {ApiNames.TokenVariable}; "

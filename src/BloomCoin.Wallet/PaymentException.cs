@@ -1,4 +1,3 @@
-using System.Net;
 using BloomCoin.Chain;
 
 namespace BloomCoin.Wallet;
@@ -23,7 +22,7 @@ public sealed class PaymentException : Exception
     public PaymentFailure Failure { get; init; }
 
     /// <summary>Whether the caller lacks the right to pay. The order needs another token, not more money.</summary>
-    public bool IsForbidden => InnerException is NodeException { Status: HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden };
+    public bool IsForbidden => InnerException is NodeException { IsForbidden: true };
 
     /// <summary>What the call has spent on joining small coins, in units. The coins stay joined for the next call.</summary>
     public UInt128 JoinFee { get; internal set; }
@@ -38,7 +37,7 @@ public sealed class PaymentException : Exception
 /// <summary>The reasons why an order is not known to be paid.</summary>
 public enum PaymentFailure
 {
-    /// <summary>The payees that have no transaction cannot be paid: the money is not there, or the node refuses the transaction.</summary>
+    /// <summary>The payees that have no transaction are not paid: the money, the fee or the right is missing, or the order is invalid.</summary>
     Refused = 0,
 
     /// <summary>The id has a payment with other payees, amounts or references, of another key, or on another network.</summary>
@@ -47,7 +46,7 @@ public enum PaymentFailure
     /// <summary>The node neither has nor accepts a transaction, but another node may have it. Repeat the id, and use no new one.</summary>
     Vanished = 2,
 
-    /// <summary>The node does not answer, and may have accepted a transaction. Repeat the id, and use no new one.</summary>
+    /// <summary>The node does not answer the caller, and may have accepted a transaction. Repeat the id, and use no new one.</summary>
     NoAnswer = 3,
 
     /// <summary>

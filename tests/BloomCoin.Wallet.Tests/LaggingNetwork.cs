@@ -7,7 +7,7 @@ using BloomCoin.Chain;
 namespace BloomCoin.Wallet.Tests;
 
 /// <summary>
-/// Three sealers in memory behind one name. Each request goes to a random one, and each hears of payments and blocks after a random time.
+/// Sealers in memory behind a <see cref="Balancer"/>. Each hears of payments and blocks after a random time, unless it has a fault.
 /// </summary>
 /// <remarks>A block is final at a node that has the next one.</remarks>
 internal sealed class LaggingNetwork
@@ -25,9 +25,11 @@ internal sealed class LaggingNetwork
     /// <param name="time">The clock.</param>
     /// <param name="owner">Who has coins from the start.</param>
     /// <param name="coins">Their amounts.</param>
-    public LaggingNetwork(Random random, SimulatedTime time, Hash256 owner, IEnumerable<ulong> coins)
+    /// <param name="nodes">The number of sealers.</param>
+    public LaggingNetwork(Random random, SimulatedTime time, Hash256 owner, IEnumerable<ulong> coins, int nodes = 3)
     {
-        (_random, _time, _nodes) = (random, time, [new(this), new(this), new(this)]);
+        (_random, _time, _nodes) = (random, time, [.. Enumerable.Range(0, nodes).Select(_ => new Node(this))]);
+        Balancer = new(this, random, time);
         var funding = Transaction.Create(
             [new(TestBlocks.Somewhere(1), default)], [.. coins.Select(one => new TransactionOutput(one, owner))]);
         _confirmed[funding.Id] = (funding, 0);
@@ -39,8 +41,9 @@ internal sealed class LaggingNetwork
 
     public int BlockMilliseconds { get; init; } = 200;
 
-    /// <summary>The share of the requests that fail, in percent.</summary>
-    public int Failures { get; set; }
+    public Balancer Balancer { get; }
+
+    public IReadOnlyList<Node> Nodes => _nodes;
 
     /// <summary>Whether a node sometimes loses its pending payments before it has passed them on.</summary>
     public bool LosesPayments { get; init; }
@@ -59,7 +62,11 @@ internal sealed class LaggingNetwork
 
     private Dictionary<OutPoint, Hash256> Accepted { get; } = [];
 
-    public NodeApi Connect() => new(new Uri("http://127.0.0.1/"), token: null, _time, new Balancer(this));
+    /// <summary>Connects through the balancer, or to one node.</summary>
+    public NodeApi Connect(Node? only = null) => new(new Uri("http://127.0.0.1/"), token: null, _time, Balancer.CreateHandler(only));
+
+    /// <summary>Answers as a node that is too busy to carry out a request.</summary>
+    public HttpResponseMessage Busy() => WithCause(Problem(503, "the node is busy and has not carried out the request; repeat it"), "busy");
 
     /// <summary>Returns the amounts of all outputs in blocks that have paid an address.</summary>
     public IEnumerable<ulong> PaidTo(Hash256 address) => _confirmed.Values.SelectMany(one => one.Transaction.Outputs)
@@ -85,12 +92,18 @@ internal sealed class LaggingNetwork
 
     private void Spread(Action<Node> arrive)
     {
-        foreach (var node in _nodes) _time.After(TimeSpan.FromMilliseconds(_random.Next(LongestLag + 1)), () => arrive(node));
+        foreach (var node in _nodes)
+        {
+            _time.After(TimeSpan.FromMilliseconds(_random.Next(LongestLag + 1)), () =>
+            {
+                if (!node.IsFrozen) arrive(node);
+            });
+        }
     }
 
     private void Seal()
     {
-        var sealer = _nodes[_random.Next(_nodes.Length)];
+        var sealer = _random.GetItems(Array.FindAll(_nodes, node => !node.IsFrozen), 1)[0];
         sealer.Reach(_height);
         var height = ++_height;
         foreach (var transaction in sealer.Pool.Values)
@@ -105,28 +118,14 @@ internal sealed class LaggingNetwork
         _time.After(TimeSpan.FromMilliseconds(BlockMilliseconds), Seal);
     }
 
-    private HttpResponseMessage Answer(string[] path, Transaction? submitted)
+    internal sealed class Node(LaggingNetwork network)
     {
-        var (node, fault) = (_nodes[_random.Next(_nodes.Length)], _random.Next(100) < Failures ? _random.Next(7) : -1);
-        if (fault < 4 && fault >= 0) return Fail(fault);
-        var answer = submitted is null ? node.Get(path) : node.Submit(submitted);
-        if (fault < 0) return answer;
-        answer.Dispose();
-        return Fail(fault);
-    }
+        /// <summary>The transactions in a block that this node has sealed while it was cut off.</summary>
+        private readonly HashSet<Hash256> _sealedAlone = [];
 
-    /// <summary>The first four failures come before the node has the request, and the others after it has carried it out.</summary>
-    private HttpResponseMessage Fail(int kind) => kind switch
-    {
-        0 => new(HttpStatusCode.TooManyRequests),
-        1 or 4 => new(HttpStatusCode.ServiceUnavailable),
-        2 => WithCause(Problem(503, "the node is busy and has not carried out the request; repeat it"), "busy"),
-        3 or 5 => throw new HttpRequestException("the connection was reset"),
-        _ => new(HttpStatusCode.GatewayTimeout),
-    };
+        /// <summary>The block that has ruled out each transaction which this node had.</summary>
+        private readonly Dictionary<Hash256, int> _lostAt = [];
 
-    private sealed class Node(LaggingNetwork network)
-    {
         /// <summary>The transactions of other nodes that this one could not accept yet.</summary>
         private readonly List<Transaction> _relayed = [];
 
@@ -135,12 +134,49 @@ internal sealed class LaggingNetwork
         /// <summary>Parents come before their children.</summary>
         public OrderedDictionary<Hash256, Transaction> Pool { get; } = [];
 
+        public NodeFault Fault { get; private set; }
+
+        /// <summary>Whether it hears of nothing, and tells nothing.</summary>
+        public bool IsFrozen => Fault is not (NodeFault.None or NodeFault.OtherTokens);
+
+        /// <summary>Gives the node a fault, or ends it. The node then catches up, and passes its payments on.</summary>
+        public void Suffer(NodeFault fault)
+        {
+            Fault = fault;
+            if (IsFrozen) return;
+            _sealedAlone.Clear();
+            Reach(network._height);
+            foreach (var transaction in Pool.Values) Relay(transaction);
+        }
+
+        /// <summary>Puts its pending payments into a block that no other node gets, if it is cut off and has not done so yet.</summary>
+        public void SealAlone()
+        {
+            if (Fault is NodeFault.CutOff or NodeFault.KnowsCutOff && _sealedAlone.Count == 0) _sealedAlone.UnionWith(Pool.Keys);
+        }
+
+        public HttpResponseMessage Answer(string[] path, Transaction? submitted)
+        {
+            var answer = (submitted, Fault) switch
+            {
+                (null, _) => Get(path),
+                (_, NodeFault.FullDisk) => Problem(503, "the database accepts no writes"),
+                (_, NodeFault.OtherTokens) => Problem(403, "this needs the right to pay"),
+                _ => Submit(submitted),
+            };
+            if (answer.StatusCode == HttpStatusCode.ServiceUnavailable) answer.Headers.RetryAfter = new(TimeSpan.FromSeconds(2));
+            if (Fault == NodeFault.KnowsCutOff) answer.Headers.Add("Bloom-Behind", "0");
+            return answer;
+        }
+
         public void Reach(int height)
         {
             _height = Math.Max(_height, height);
             foreach (var one in Pool.Values.ToList())
             {
-                if (InputsOf(one).Any(input => RivalOf(input) is not null || Find(input.TxId) is null)) Pool.Remove(one.Id);
+                var rival = InputsOf(one).Select(RivalOf).FirstOrDefault(block => block is not null);
+                if (rival is not null || InputsOf(one).Any(input => Find(input.TxId) is null)) Pool.Remove(one.Id);
+                if (rival is not null && Find(one.Id) is null) _lostAt[one.Id] = rival.Height;
             }
 
             AdmitRelayed();
@@ -148,11 +184,11 @@ internal sealed class LaggingNetwork
 
         public void Lose()
         {
-            Pool.Clear();
+            foreach (var txid in Pool.Keys.Except(_sealedAlone).ToList()) Pool.Remove(txid);
             _relayed.Clear();
         }
 
-        public HttpResponseMessage Submit(Transaction transaction)
+        private HttpResponseMessage Submit(Transaction transaction)
         {
             network.OnSubmission?.Invoke(transaction);
             if (InputsOf(transaction).Any(input => network.Accepted.GetValueOrDefault(input, transaction.Id) != transaction.Id))
@@ -168,20 +204,24 @@ internal sealed class LaggingNetwork
             {
                 Pool.Add(transaction.Id, transaction);
                 foreach (var input in InputsOf(transaction)) network.Accepted[input] = transaction.Id;
-                network.Spread(node =>
-                {
-                    if (Find(transaction.Id) is not null) node._relayed.Add(transaction);
-                    node.AdmitRelayed();
-                });
+                if (!IsFrozen) Relay(transaction);
             }
 
             return Json(new SubmittedFacts($"{transaction.Id}", WasHeld: false, null), ApiJson.Default.SubmittedFacts);
         }
 
-        public HttpResponseMessage Get(string[] path)
+        private void Relay(Transaction transaction) => network.Spread(node =>
+        {
+            if (Find(transaction.Id) is not null) node._relayed.Add(transaction);
+            node.AdmitRelayed();
+        });
+
+        private HttpResponseMessage Get(string[] path)
         {
             var known = path is ["transactions", var txid, ..] ? Find(Hash256.Parse(txid)) : null;
-            var block = known is not null && network._confirmed.TryGetValue(known.Id, out var place) ? BlockAt(place.Height) : null;
+            var block = known is null ? null
+                : _sealedAlone.Contains(known.Id) ? new(_height + 1, new('a', 64), new ConfirmationFacts(1, 3, 2))
+                : network._confirmed.TryGetValue(known.Id, out var place) ? BlockAt(place.Height) : null;
             return path switch
             {
                 ["network"] => Json(
@@ -204,7 +244,8 @@ internal sealed class LaggingNetwork
         private BlockPlaceFacts? BlockAt(int height) =>
             height > _height ? null : new(height, $"{height:x64}", new ConfirmationFacts(height < _height ? 2 : 1, 3, 2));
 
-        private BlockPlaceFacts? RivalOf(OutPoint input) => network._spentAt.TryGetValue(input, out var height) ? BlockAt(height) : null;
+        private BlockPlaceFacts? RivalOf(OutPoint input) =>
+            network._spentAt.TryGetValue(input, out var height) || _lostAt.TryGetValue(input.TxId, out height) ? BlockAt(height) : null;
 
         private Transaction? Find(Hash256 txid) => network._confirmed.TryGetValue(txid, out var one) && one.Height <= _height
             ? one.Transaction
@@ -244,36 +285,34 @@ internal sealed class LaggingNetwork
                 from output in maker.Outputs.Index()
                 let place = new OutPoint(maker.Id, (uint)output.Index)
                 where output.Item.Address == address && RivalOf(place) is null && !spent.Contains(place)
-                let isPending = Pool.ContainsKey(maker.Id)
+                let isPending = Pool.ContainsKey(maker.Id) && !_sealedAlone.Contains(maker.Id)
                 orderby output.Item.Amount descending
                 select (Facts: new AvailableOutputFacts($"{place}", output.Item.Amount, isPending),
                     Waits: isPending && Depth(maker) >= MaxAncestors))
                 .ToLookup(coin => coin.Waits, coin => coin.Facts);
-            return new($"{address}", _height, Sum(coins[false]), 0, Sum(coins[true]), [.. coins[false].Take(999)]) { FeeRate = 1 };
+            var height = _height + Math.Min(_sealedAlone.Count, 1);
+            return new($"{address}", height, Sum(coins[false]), 0, Sum(coins[true]), [.. coins[false].Take(999)]) { FeeRate = 1 };
 
             static ulong Sum(IEnumerable<AvailableOutputFacts> some) => some.Aggregate(0ul, (sum, coin) => sum + coin.Amount);
         }
     }
+}
 
-    private sealed class Balancer(LaggingNetwork network) : HttpMessageHandler
-    {
-        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
-        {
-            Transaction? submitted = null;
-            if (request.Content is JsonContent { Value: SignedTransaction { Hex: { } hex } })
-                Assert.True(Transaction.TryParse(Convert.FromHexString(hex), out submitted, out _));
-            await Travel(cancellationToken).ConfigureAwait(false);
-            var answer = network.Answer(request.RequestUri!.AbsolutePath.Split('/')[3..], submitted);
-            await Travel(cancellationToken).ConfigureAwait(false);
-            return answer;
-        }
+internal enum NodeFault
+{
+    None,
 
-        /// <remarks>A cancelled delay would continue on the thread pool.</remarks>
-        private async Task Travel(CancellationToken cancellation)
-        {
-            await Task.Delay(TimeSpan.FromMilliseconds(1 + network._random.Next(3)), network._time, CancellationToken.None)
-                .ConfigureAwait(false);
-            cancellation.ThrowIfCancellationRequested();
-        }
-    }
+    /// <summary>It has no peers, and has not noticed that.</summary>
+    CutOff,
+
+    /// <summary>It has no peers, and says so in each answer.</summary>
+    KnowsCutOff,
+
+    FullDisk,
+
+    /// <summary>It answers nothing.</summary>
+    Hangs,
+
+    /// <summary>It refuses the caller's submissions, as during a change of the tokens.</summary>
+    OtherTokens,
 }

@@ -48,6 +48,8 @@ internal sealed class ModelNode(ModelChain chain) : IWalletNode
     /// <summary>Whether the node returns the bytes of transactions.</summary>
     public bool CanRead { get; init; } = true;
 
+    public bool MayPay { get; set; } = true;
+
     public TimeSpan? BlockTime { get; set; }
 
     /// <summary>Answers a request to wait for finality; by default as a node that cannot wait.</summary>
@@ -85,8 +87,13 @@ internal sealed class ModelNode(ModelChain chain) : IWalletNode
         var all = coins.Aggregate(0ul, (sum, coin) => sum + coin.Amount);
         coins.RemoveAll(coin => coin.Pending && IsChainFull);
         var sum = coins.Aggregate(0ul, (sum, coin) => sum + coin.Amount);
-        return new AvailableFacts(address.ToString(), 7, sum, 0, all - sum, [.. coins.Take(999)]) { FeeRate = chain.FeeRate };
+        return new AvailableFacts(address.ToString(), 7, sum, 0, all - sum, [.. coins.Take(999)]) { FeeRate = chain.FeeRate ?? 1 };
     });
+
+    public Task CheckRightToPay(CancellationToken cancellation) =>
+        MayPay ? Task.CompletedTask : throw new NodeException("no right") { Status = HttpStatusCode.Forbidden };
+
+    public Task<bool> HasFeeRate(int height, CancellationToken cancellation) => Task.FromResult(chain.FeeRate is not null);
 
     public Task Submit(Transaction transaction, CancellationToken cancellation) => Call(() =>
     {

@@ -36,8 +36,7 @@ public sealed class ScenarioTests : IDisposable
             var (scenario, journal) = (new PayingScenario(name), new MemoryJournal());
             if (await Pay(new ScenarioNode(scenario) { Kill = (request, arrives) }, journal) != "killed") break;
             var result = await Pay(new ScenarioNode(scenario), journal);
-            Assert.True(
-                result == scenario.Result || (scenario.Result, result) == ("refused", "undecided"), $"{result} after request {request}");
+            Assert.True(result == scenario.Result, $"{result} after request {request}");
             AssertOnce(scenario);
         }
     }
@@ -112,6 +111,7 @@ public sealed class ScenarioTests : IDisposable
                     $$"""{"available": 1000, "outputs": [{"output": "{{TestBlocks.Somewhere(1)}}", "amount": 1000}]}"""),
                 ["transactions"] => await Submit(request.Content!, cancellationToken),
                 ["transactions", var txid] => scenario.Find(txid),
+                ["transactions", _, "raw"] => new ScenarioAnswer(404, "application/problem+json", """{"detail": "it is unknown"}"""),
                 ["transactions", _, "receipt"] =>
                     new ScenarioAnswer(404, "application/problem+json", """{"detail": "this network has no votes"}"""),
                 _ => throw new InvalidOperationException($"{request.RequestUri} is not expected"),

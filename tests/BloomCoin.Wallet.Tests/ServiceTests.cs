@@ -99,13 +99,25 @@ public sealed class ServiceTests : IDisposable
     {
         Assert.False((await Assert.ThrowsAsync<PaymentException>(() => _wallet.Pay("x", Bob))).IsForbidden);
         _chain.Fund(_key.Address, 50 * Coin);
+        _node.MayPay = false;
+
+        var refusal = await Assert.ThrowsAsync<PaymentException>(() => _wallet.Pay("x", Bob));
+        Assert.Equal((PaymentFailure.Refused, true), (refusal.Failure, refusal.IsForbidden));
+        Assert.Empty(await _journal.Read("x", default));
+    }
+
+    [Fact]   // a node with other tokens may have accepted a copy of the request
+    public async Task A_submission_that_lacks_the_right_keeps_its_id()
+    {
+        _chain.Fund(_key.Address, 50 * Coin);
         _node.Delay = async () =>
         {
             if (await _journal.Read("x", default) is [_]) throw new NodeException("no right") { Status = HttpStatusCode.Forbidden };
         };
 
         var refusal = await Assert.ThrowsAsync<PaymentException>(() => _wallet.Pay("x", Bob));
-        Assert.Equal((PaymentFailure.Refused, true), (refusal.Failure, refusal.IsForbidden));
+        var stored = Assert.Single(await _wallet.ListTransactions("x"));
+        Assert.Equal((PaymentFailure.NoAnswer, true, stored.Id), (refusal.Failure, refusal.IsForbidden, refusal.Undecided));
     }
 
     [Theory, InlineData(false), InlineData(true)]

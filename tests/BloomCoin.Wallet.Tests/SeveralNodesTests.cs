@@ -1,5 +1,6 @@
 using BloomCoin.Chain;
 using BloomCoin.Keys;
+using static BloomCoin.Wallet.Tests.Searches;
 
 namespace BloomCoin.Wallet.Tests;
 
@@ -7,10 +8,6 @@ namespace BloomCoin.Wallet.Tests;
 public sealed class SeveralNodesTests : IDisposable
 {
     private const ulong Coin = 100_000_000;
-
-    /// <summary>The first seed of each search. BLOOM_TEST_SEED selects another.</summary>
-    private static readonly int FirstSeed =
-        1000 * (int.TryParse(Environment.GetEnvironmentVariable("BLOOM_TEST_SEED"), out var seed) ? seed : 0);
 
     private readonly PrivateKey _key = TestBlocks.VectorKey(0);
 
@@ -152,26 +149,6 @@ public sealed class SeveralNodesTests : IDisposable
         Assert.InRange(network.CoinReads, 1, 4);
     }
 
-    private static IEnumerable<ulong> Amounts(int orders) => Enumerable.Range(1, orders).Select(number => (ulong)number);
-
-    private static void Search(Action<Random, SimulatedTime> run, int seeds = 24)
-    {
-        var failures = Enumerable.Range(FirstSeed, seeds).Select(seed => (Seed: seed, Failure: Record.Exception(() => run(new(seed), new()))))
-            .Where(one => one.Failure is not null)
-            .Select(one => $"seed {one.Seed}: {one.Failure!.Message.ReplaceLineEndings(" ")}").ToList();
-        Assert.True(failures.Count == 0, $"{failures.Count} of {seeds} seeds fail\n{string.Join('\n', failures)}");
-    }
-
-    /// <summary>Runs work for the numbers from 1 on.</summary>
-    private static Task ForEach(int count, int atOnce, Func<int, Task> work)
-    {
-        var next = 0;
-        return Task.WhenAll(Enumerable.Range(0, atOnce).Select(async _ =>
-        {
-            while (next < count) await work(++next);
-        }));
-    }
-
     /// <summary>Repeats a call that has found no node, and so has stored nothing.</summary>
     private static async Task<Payout> UntilAnswered(Func<Task<Payout>> call)
     {
@@ -194,7 +171,7 @@ public sealed class SeveralNodesTests : IDisposable
         {
             LongestLag = random.GetItems([10, 80, 500, 3000], 1)[0],
             BlockMilliseconds = random.GetItems([200, 2000], 1)[0],
-            Failures = random.GetItems([0, 2, 8], 1)[0],
+            Balancer = { Failures = random.GetItems([0, 2, 8], 1)[0] },
             NamesCauses = random.Next(2) == 0,
             LosesPayments = losesPayments,
         };

@@ -78,6 +78,40 @@ public sealed class WalletTests : IDisposable
         Assert.Equal([1ul], _chain.PaidTo(TestBlocks.Bob));
     }
 
+    [Theory, InlineData(null), InlineData(1ul), InlineData(2ul)]   // without a rate, nodes advise the rate 1 and take any fee
+    public async Task A_fixed_fee_below_the_rate_is_refused_before_anything_is_stored(ulong? rate)
+    {
+        _chain.Fund(_key.Address, 50 * Coin);
+        _chain.FeeRate = rate;
+        var order = new WalletOrder(new Payee(TestBlocks.Bob, 10)) { Fee = PaymentFee.Fixed(195) };
+        var failure = (PaymentException?)await Record.ExceptionAsync(() => _wallet.Pay("x", order));
+        Assert.Equal(rate is null ? null : PaymentFailure.Refused, failure?.Failure);
+        Assert.Equal(rate is null, (await _journal.Read("x", default)).Count > 0);
+    }
+
+    [Fact]
+    public async Task Wallets_choose_different_coins_but_need_no_more_inputs_and_no_higher_fee_than_with_the_largest()
+    {
+        var random = new Random(1);
+        for (var run = 0; run < 60; run++)
+        {
+            var chain = new ModelChain();
+            var coins = Enumerable.Range(0, 40).Select(_ => run == 0 ? Coin : (ulong)random.Next(1, 1 << random.Next(8, 20))).ToList();
+            chain.Fund(_key.Address, coins);
+            var order = new WalletOrder(new Payee(TestBlocks.Bob, run == 0 ? 3 * Coin / 2 : (ulong)random.NextInt64(1, (long)coins.Max())));
+            var chosen = new HashSet<OutPoint>();
+            for (var program = 0; program < 8; program++)
+            {
+                using var wallet = Open(new ModelNode(chain), new MemoryJournal());
+                var (largest, sent) = (await wallet.Sign(order), (await wallet.Send("x", order, TimeSpan.Zero)).Parts[0]);
+                Assert.True(sent.Transaction.Inputs.Count <= largest.Transaction.Inputs.Count && sent.Fee <= largest.Fee, $"run {run}");
+                chosen.UnionWith(sent.Transaction.Inputs.Select(input => input.Spends));
+            }
+
+            Assert.True(run > 0 || chosen.Count > 2, "all wallets choose the same coins");
+        }
+    }
+
     [Theory]   // another node still has the first transaction, and a larger coin has arrived since
     [InlineData(Coin, false, false), InlineData(Coin, false, true), InlineData(Coin, true, false)]
     [InlineData((2 * Coin) - 156, false, false), InlineData((2 * Coin) - 156, false, true)]   // no change can pay the higher fee

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using BloomCoin.Chain;
 using BloomCoin.Keys;
 
@@ -18,6 +19,7 @@ internal sealed class CoinList
         (Facts, _own, Coins) = (facts, own, [.. facts.Outputs.Select(Funds.Convert)]);
         _listed = [.. Coins.Select(coin => coin.Output)];
         _isWhole = Coins.Count < Payment.MaxInputs;
+        IsDisproved = own.Disproves(_listed);
     }
 
     /// <summary>The answer as it came.</summary>
@@ -26,8 +28,8 @@ internal sealed class CoinList
     /// <summary>The outputs of <see cref="Facts"/>, largest first.</summary>
     public IReadOnlyList<SpendableCoin> Coins { get; }
 
-    /// <summary>Whether a node has reported a greater height a moment ago.</summary>
-    public bool IsBehind { get; init; }
+    /// <inheritdoc cref="OwnPayments.Disproves"/>
+    public bool IsDisproved { get; }
 
     /// <summary>Returns the answer without the coins that the wallet has spent.</summary>
     public AvailableFacts Unspent() => Without(_own.Spends);
@@ -35,7 +37,7 @@ internal sealed class CoinList
     /// <summary>Returns the same with change that the node is known to lack. It only serves to explain a refusal.</summary>
     public AvailableFacts UnspentWith(IEnumerable<SpendableCoin> change)
     {
-        var (rest, more) = (Unspent(), ToFacts(change));
+        var (rest, more) = (Unspent(), change.Select(coin => new AvailableOutputFacts($"{coin.Output}", coin.Amount, true)).ToList());
         return rest with { Outputs = [.. rest.Outputs, .. more], Available = ulong.CreateSaturating((UInt128)rest.Available + Sum(more)) };
     }
 
@@ -45,17 +47,25 @@ internal sealed class CoinList
     public UInt128 MostAfter(IEnumerable<Transaction> accepted, IEnumerable<SpendableCoin> change)
     {
         var rest = Without(accepted.SelectMany(one => one.Inputs, (_, input) => input.Spends).ToHashSet().Contains);
-        return (UInt128)rest.Available + rest.Waiting + Sum(ToFacts(change));
+        return change.Aggregate((UInt128)rest.Available + rest.Waiting, (sum, coin) => sum + coin.Amount);
     }
 
     /// <summary>Returns a few coins that the wallet has not spent: the largest confirmed ones, and then pending ones.</summary>
-    public AvailableFacts FewUnspent()
-    {
-        List<AvailableOutputFacts> few = [.. Unspent(isPending: false).Concat(Unspent(isPending: true)).Take(Few)];
-        return Facts with { Outputs = few, Available = Sum(few) };
+    public AvailableFacts FewUnspent() => With([.. Unspent(isPending: false).Concat(Unspent(isPending: true)).Take(Few)]);
 
-        IEnumerable<AvailableOutputFacts> Unspent(bool isPending) =>
-            Facts.Outputs.Where((output, at) => output.Pending == isPending && !_own.Spends(Coins[at].Output));
+    /// <summary>
+    /// Returns random confirmed coins that can take the place of a payment's inputs; null if there are too few. Programs that share a key
+    /// would otherwise all choose its largest coins.
+    /// </summary>
+    public AvailableFacts? DrawInPlaceOf(Payment payment)
+    {
+        // Each coin is as large as an input, or has twice its share of the payment, so that no tiny change is left.
+        var inputs = payment.Transaction.Inputs.Select(input => input.Spends).ToHashSet();
+        var smallest = Coins.Where(coin => inputs.Contains(coin.Output)).Min(coin => coin.Amount);
+        var least = UInt128.Min(smallest, 2 * (payment.Inputs - payment.Change) / (uint)inputs.Count);
+        var coins = Unspent(isPending: false).Where(coin => coin.Amount >= least).ToArray();
+        RandomNumberGenerator.Shuffle(coins.AsSpan());
+        return coins.Length > inputs.Count ? With([.. coins.Take(inputs.Count)]) : null;
     }
 
     public bool Lists(SpendableCoin coin) => _listed.Contains(coin.Output);
@@ -63,11 +73,13 @@ internal sealed class CoinList
     /// <summary>Returns whether a node that has a coin lists it: the coin is large enough, and cannot be waiting for a block.</summary>
     public bool WouldList(SpendableCoin coin) => (_isWhole || coin.Amount > Coins[^1].Amount) && coin.Amount > Facts.Waiting;
 
-    private static List<AvailableOutputFacts> ToFacts(IEnumerable<SpendableCoin> change) =>
-        [.. change.Select(coin => new AvailableOutputFacts($"{coin.Output}", coin.Amount, true))];
-
     private static ulong Sum(IEnumerable<AvailableOutputFacts> outputs) =>
         ulong.CreateSaturating(outputs.Aggregate(UInt128.Zero, (sum, output) => sum + output.Amount));
+
+    private IEnumerable<AvailableOutputFacts> Unspent(bool isPending) =>
+        Facts.Outputs.Where((output, at) => output.Pending == isPending && !_own.Spends(Coins[at].Output));
+
+    private AvailableFacts With(List<AvailableOutputFacts> coins) => Facts with { Outputs = coins, Available = Sum(coins) };
 
     private AvailableFacts Without(Func<OutPoint, bool> isSpent)
     {

@@ -99,6 +99,18 @@ internal sealed class Funds(AvailableFacts available, PrivateKey key, WalletOrde
         return steps;
     }
 
+    /// <summary>Returns why nodes would refuse the fee of a transaction; null if the fee is high enough.</summary>
+    public async Task<string?> CheckFee(FundsStep step, IWalletNode node, CancellationToken cancellation)
+    {
+        var (rate, fee) = (available.FeeRate ?? 0, step.Payment.Fee);
+        var due = PaymentFee.PerByte(rate).For(step.Length);
+
+        // A network without a rate takes any fee, although its nodes advise the default rate.
+        return fee < due && (rate != Payment.DefaultFeeRate || await node.HasFeeRate(available.Height + 1, cancellation))
+            ? $"the fee is too low: it is {fee} units, and {step.Length} bytes cost {due} at this network's fee rate of {rate}"
+            : null;
+    }
+
     public PayoutEstimate Estimate(IReadOnlyList<Payee> payees)
     {
         var steps = Plan(payees, out var refusal);

@@ -6,7 +6,7 @@ namespace BloomCoin.Wallet.Paying;
 /// <summary>The recent transactions of a wallet, which a node may lack (spec/payments 4, "A node may be a moment behind").</summary>
 /// <remarks>
 /// This memory only keeps the wallet's payments from conflicting; paying once rests on the journal alone. Any call may submit a remembered
-/// transaction, so one that its signer may still discard is only reserved. All members are thread-safe.
+/// transaction, so one that is not in the journal yet is only reserved. All members are thread-safe.
 /// </remarks>
 internal sealed class OwnPayments(Hash256 payer, TimeProvider time)
 {
@@ -17,6 +17,10 @@ internal sealed class OwnPayments(Hash256 payer, TimeProvider time)
     private readonly Dictionary<Hash256, Entry> _entries = [];
     private readonly Dictionary<OutPoint, Entry> _spenders = [];
     private readonly Dictionary<Hash256, TaskCompletionSource> _reserved = [];
+
+    /// <summary>The transactions that final blocks have ruled out, and when that was proved.</summary>
+    private readonly Dictionary<Hash256, (Transaction Transaction, long Since)> _lost = [];
+
     private long _pruned = time.GetTimestamp(), _changes;
 
     /// <summary>A number that grows whenever the wallet takes coins, or has submitted a transaction.</summary>
@@ -32,14 +36,12 @@ internal sealed class OwnPayments(Hash256 payer, TimeProvider time)
         }
     }
 
-    /// <param name="transaction">The transaction.</param>
-    /// <param name="isSent">Whether some node may have it. Otherwise its coins are free again.</param>
-    public void EndReservation(Transaction transaction, bool isSent)
+    /// <summary>Frees the coins of a transaction, unless it was remembered meanwhile.</summary>
+    public void EndReservation(Transaction transaction)
     {
         lock (_lock)
         {
-            if (isSent) Remember(transaction);
-            else if (_entries.GetValueOrDefault(transaction.Id) is { IsSent: false } unsent) Remove(unsent);
+            if (_entries.GetValueOrDefault(transaction.Id) is { IsSent: false } unsent) Remove(unsent);
             Interlocked.Increment(ref _changes);
             if (_reserved.Remove(transaction.Id, out var reservation)) reservation.SetResult();
         }
@@ -69,10 +71,11 @@ internal sealed class OwnPayments(Hash256 payer, TimeProvider time)
     {
         lock (_lock)
         {
+            if (fate is { Kind: FateKind.Lost, Refusal: null }) _lost.TryAdd(fate.Transaction.Id, (fate.Transaction, time.GetTimestamp()));
             if (!_entries.TryGetValue(fate.Transaction.Id, out var entry)) return;
             if (fate.Kind == FateKind.Final && entry.FinalHeight is null)
                 (entry.FinalHeight, entry.Since, entry.IsLacked) = (fate.Block!.Height, time.GetTimestamp(), false);
-            var mayBeLag = fate.Refusal is { LacksInput: true } or { Outcome: NodeException.NotRelayed } && !IsOld(entry);
+            var mayBeLag = fate.Refusal?.Outcome is NodeException.Invalid or NodeException.NotRelayed && !IsOld(entry.Since);
             if (fate.Kind == FateKind.Lost || (fate.Kind == FateKind.Refused && !mayBeLag)) RemoveWithDescendants(entry);
         }
     }
@@ -87,6 +90,12 @@ internal sealed class OwnPayments(Hash256 payer, TimeProvider time)
     public bool Spends(OutPoint coin)
     {
         lock (_lock) return _spenders.ContainsKey(coin);
+    }
+
+    /// <summary>Returns whether a list has all coins of a lost transaction, so that its node lacks a final block.</summary>
+    public bool Disproves(IReadOnlySet<OutPoint> listed)
+    {
+        lock (_lock) return _lost.Values.Any(lost => lost.Transaction.Inputs.All(input => listed.Contains(input.Spends)));
     }
 
     /// <summary>Forgets the old transactions, except those that are not final and whose coins a node still lists.</summary>
@@ -125,12 +134,13 @@ internal sealed class OwnPayments(Hash256 payer, TimeProvider time)
     private IEnumerable<Entry> SpendersOf(CoinList list) =>
         list.Coins.Select(coin => _spenders.GetValueOrDefault(coin.Output)).OfType<Entry>();
 
-    private bool IsOld(Entry entry) => time.GetElapsedTime(entry.Since) > LongestLag;
+    private bool IsOld(long since) => time.GetElapsedTime(since) > LongestLag;
 
     private void Prune()
     {
         _pruned = time.GetTimestamp();
-        foreach (var entry in _entries.Values.Where(entry => entry.IsSent && IsOld(entry) && !entry.IsLacked).ToList()) Remove(entry);
+        foreach (var entry in _entries.Values.Where(entry => entry.IsSent && IsOld(entry.Since) && !entry.IsLacked).ToList()) Remove(entry);
+        foreach (var (txid, _) in _lost.Where(lost => IsOld(lost.Value.Since))) _lost.Remove(txid);
     }
 
     private Entry Add(Transaction transaction)

@@ -15,6 +15,9 @@ namespace BloomCoin.Wallet.Paying;
 /// </remarks>
 internal sealed class PaymentRecord(IPaymentJournal journal, string id, WalletOrder order, Hash256 payer, string genesis)
 {
+    /// <summary>The most ancestors that are stored with a transaction, as many as mempools allow.</summary>
+    public const int MaxParents = 25;
+
     private readonly Owner[] _owners = [new("payees", Identify(order)), new("payer", payer.ToString()), new("network", genesis)];
     private readonly Dictionary<string, Owner> _storedOwners = [];
     private readonly StoredParts _parts = new();
@@ -26,7 +29,7 @@ internal sealed class PaymentRecord(IPaymentJournal journal, string id, WalletOr
 
     private int _entries;
 
-    /// <summary>Whether the last item is a transaction that another call has signed, and may be about to discard.</summary>
+    /// <summary>Whether the last item is a transaction that another call has signed.</summary>
     private bool _isContended;
 
     /// <summary>The payments that can be in a block, in the order of the payees.</summary>
@@ -94,7 +97,8 @@ internal sealed class PaymentRecord(IPaymentJournal journal, string id, WalletOr
     public Task<bool> TryDiscard(int first) => TryAppend([new Discarded(first)], CancellationToken.None);
 
     /// <summary>
-    /// Must succeed before stored bytes are submitted again. Their signer can then no longer take its own refusal for the only answer.
+    /// Must succeed before stored bytes are submitted. Their signer may be a wallet before version 0.13.0, which discards its bytes after
+    /// a refusal unless the journal has a later entry.
     /// </summary>
     public async Task<bool> TryResume(CancellationToken cancellation) => !_isContended || await TryAppend([new Resumed()], cancellation);
 

@@ -15,11 +15,6 @@ internal sealed class PaymentRun
 
     private const int ReceiptAttempts = 10;
 
-    /// <summary>
-    /// The longest pause after the first conflict, in milliseconds. It doubles five times, so that many payers do not meet again.
-    /// </summary>
-    private const int ConflictPause = 50, MostDoublings = 5;
-
     /// <summary>How long the node may fail before the run ends. A silo restarts within seconds.</summary>
     private static readonly TimeSpan FailureTimeout = TimeSpan.FromMinutes(1);
 
@@ -75,6 +70,7 @@ internal sealed class PaymentRun
             var (isOver, hasWaited) = (_time.GetElapsedTime(begun) >= limit, false);
             try
             {
+                _watch.NextRound(isSlow: _time.GetElapsedTime(begun) >= LongestPause);
                 if (await Advance(cancellation))
                 {
                     var payout = Describe();
@@ -97,7 +93,7 @@ internal sealed class PaymentRun
             catch (NodeException failure) when (failure is { IsPremature: false, IsOverRate: false } && !IsLasting(failure))
             {
                 // Nothing is stored yet, so an outage ends the call soon. But a balancer may give the next request to another node.
-                var isInTime = _time.GetElapsedTime(begun) + (failure.RetryAfter ?? TimeSpan.Zero) < FailureTimeout;
+                var isInTime = _time.GetElapsedTime(answered) + (failure.RetryAfter ?? TimeSpan.Zero) < FailureTimeout;
                 if ((++failures >= MinFailures && !failure.IsOverload) || !isInTime) throw;
                 hasWaited = await PrepareRetry(failure, failures, cancellation);
             }
@@ -125,28 +121,34 @@ internal sealed class PaymentRun
     /// <exception cref="NodeException">The node does not answer, or refuses a stored transaction that cannot be replaced.</exception>
     private async Task<bool> Advance(CancellationToken cancellation)
     {
-        _watch.NextRound();
         foreach (var part in _record.Parts.ToList())
         {
             var fate = _fates[part] = await _watch.Ask(part, cancellation);
             var txid = fate.Transaction.Id;
             if (!_record.Parts.Contains(part) || fate.Kind == FateKind.Outdated) return false;
-            if (fate.Refusal is { } refusal)
-            {
-                var isCheap = refusal.Outcome == NodeException.FeeTooLow;
-                return isCheap && await _signer.TryReplace(part, fate.Transaction, cancellation) ? false : throw refusal;
-            }
+            if (fate is { Kind: FateKind.Refused, Refusal: { } refusal })
+                return await CanWaitAfter(refusal, part, fate.Transaction, cancellation) ? false : throw refusal;
 
             if (fate.Kind is FateKind.Contested or FateKind.Displaced && _contested.Add(txid))
                 _notes.Write($"another payment spends the same coins as {txid}: waiting until a block decides");
             if (fate.Kind != FateKind.Lost) continue;
             if (!await _record.TryDiscard(part.First)) return false;
+            if (fate.Refusal is { } invalid) throw new PaymentException(invalid.Message, invalid) { Payees = _record.Covered };
             _notes.Write(fate.Block is { } rival
                 ? FormattableString.Invariant($"block {rival.Height} has another payment of the same coins instead of {txid}: paying again")
                 : $"{txid} spends an output of a payment that is lost: paying again");
         }
 
         return await SignForUnpaid(cancellation) && _record.Parts.All(part => _fates.GetValueOrDefault(part)?.IsAccepted == true);
+    }
+
+    /// <summary>Returns whether a refusal passes: with the next block, or because a version with a higher fee is stored now.</summary>
+    private async Task<bool> CanWaitAfter(NodeException refusal, StoredPart part, Transaction refused, CancellationToken cancellation)
+    {
+        if (refusal.Outcome == NodeException.FeeTooLow) return await _signer.TryReplace(part, refused, cancellation);
+        if (refusal.Outcome != NodeException.NotRelayed) return false;
+        _notes.Write($"{refusal.Message}: waiting for the next block");
+        return true;
     }
 
     /// <summary>Lets the node end the pause when the last open transaction is final. Returns false if that has taken no time.</summary>
@@ -178,15 +180,15 @@ internal sealed class PaymentRun
         {
             var before = _record.Parts.ToList();
             if (!await _signer.SendNext(cancellation)) return false;
-            foreach (var part in _record.Parts.Except(before)) _fates[part] = new Fate(part.Versions[^1], FateKind.Pending);
+            foreach (var part in _record.Parts.Except(before)) _fates[part] = new Fate(part.Versions[^1], FateKind.Held);
         }
 
         return true;
     }
 
-    private TimeSpan NextPause(TimeSpan elapsed) => _signer.Conflicts > 0
-        ? TimeSpan.FromMilliseconds(1 + RandomNumberGenerator.GetInt32(ConflictPause << Math.Min(_signer.Conflicts - 1, MostDoublings)))
-        : TimeSpan.FromTicks(Math.Clamp(elapsed.Ticks / 4, ShortestPause.Ticks, LongestPause.Ticks));
+    /// <summary>After a conflict the pause is partly random, so that the payers do not meet again.</summary>
+    private TimeSpan NextPause(TimeSpan elapsed) => TimeSpan.FromTicks(Math.Clamp(elapsed.Ticks / 4, ShortestPause.Ticks, LongestPause.Ticks))
+        * (_contested.Count > 0 ? RandomNumberGenerator.GetInt32(50, 101) / 100.0 : 1);
 
     private Payout Describe() => new([.. _record.Parts.Select(Describe)])
     {

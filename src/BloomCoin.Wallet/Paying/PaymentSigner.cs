@@ -1,31 +1,20 @@
 using BloomCoin.Chain;
 using BloomCoin.Keys;
-using BloomCoin.Wallet.Reading;
 
 namespace BloomCoin.Wallet.Paying;
 
-/// <summary>Signs and stores the transactions of an order, and submits new ones (spec/payments 4, rules 1, 2 and 5).</summary>
+/// <summary>Chooses coins for the transactions of an order, and signs and stores them (spec/payments 4, rules 1 and 4).</summary>
 internal sealed class PaymentSigner(
     IWalletNode node, PrivateKey key, WalletOrder order, PaymentRecord record, SigningTurn turn, PaymentWatch watch, TimeProvider time,
     Action<string> note)
 {
-    /// <summary>
-    /// The most ancestors that are stored with a transaction, as many as mempools allow, and the most that are looked up for it.
-    /// </summary>
-    private const int MaxParents = 25, MaxLookups = 100;
-
-    /// <summary>
-    /// How often in a row other payments of the key may be faster. Thirty programs that pay at once need about ten attempts.
-    /// </summary>
-    private const int MaxConflicts = 100;
+    /// <summary>The most ancestors that are looked up for a transaction.</summary>
+    private const int MaxLookups = 100;
 
     /// <summary>
     /// How often in a row the coins are chosen again because an ancestor is missing. A node that lacks it every time cannot show any.
     /// </summary>
     private const int MaxMisses = 5;
-
-    /// <summary>How often new bytes are offered to nodes that lack an input before the coins are chosen again.</summary>
-    private const int MaxOffers = 10;
 
     /// <summary>The most payees of an order that first tries a few coins. A longer order would check all its addresses twice.</summary>
     private const int FewPayees = 100;
@@ -41,16 +30,13 @@ internal sealed class PaymentSigner(
 
     private int _misses, _coinsToJoin;
 
-    /// <summary>When a node first lacked an input since a transaction was accepted; null if none has.</summary>
-    private long? _lackingSince;
+    /// <summary>When a node first refused a join since one was accepted; null if none has.</summary>
+    private long? _refusedSince;
 
     public SentJoins Joins { get; } = new(node);
 
     /// <summary>The fees of the transactions that this call has signed, in units.</summary>
     public IReadOnlyDictionary<Hash256, ulong> Fees => _fees;
-
-    /// <summary>The number of transactions in a row that were refused because another payment of the key was faster.</summary>
-    public int Conflicts { get; private set; }
 
     /// <summary>Why payees have had to wait for their transaction.</summary>
     public string Obstacle { get; private set; } = "other payments of the key keep taking its coins";
@@ -68,11 +54,12 @@ internal sealed class PaymentSigner(
         if (await turn.Run(coins => Choose(coins, payees, isJoining, cancellation), cancellation) is not { } chosen) return false;
         try
         {
+            await ThrowIfNodesRefuse(chosen[0], cancellation);
             return await (chosen is [{ Step.Payees: > 0 } payment] ? Pay(payment, first, cancellation) : Join(chosen, cancellation));
         }
         finally
         {
-            foreach (var one in chosen) turn.Own.EndReservation(one.Signed, one.IsSent);
+            foreach (var one in chosen) turn.Own.EndReservation(one.Signed);
         }
     }
 
@@ -97,32 +84,51 @@ internal sealed class PaymentSigner(
         if (await turn.ReadAfterSubmissions(cancellation) is var newer && newer != coins && TryFewCoins(coins = newer) is { } later)
             return later;
 
+        var funds = await Funds.Of(coins.Unspent(), node, key, order, cancellation);
         var (lacked, change) = turn.Own.FindLacked(coins);
-        if (lacked.Count > 0 && MayBeAffordable(coins.MostAfter(await GiveLacked(lacked, cancellation), change)))
+        var steps = Plan(funds, payees, isJoining, out var refusal);
+
+        // While other orders flow, a node may always lack one of them. So only an order that needs their change waits for it.
+        if (lacked.Count > 0 && (order.PaysAll || steps is not [{ Payees: > 0 }]))
         {
-            Obstacle = NodeIsBehind;
-            return null;
+            if (MayBeAffordable(coins.MostAfter(await GiveLacked(lacked, cancellation), change)))
+            {
+                Obstacle = NodeIsBehind;
+                return null;
+            }
+
+            var facts = coins.UnspentWith(change.Where(coin => lacked.Exists(one => one.Id == coin.Output.TxId)));
+            steps = Plan(funds = await Funds.Of(facts, node, key, order, cancellation), payees, isJoining, out refusal);
         }
 
-        var facts = coins.UnspentWith(change.Where(coin => lacked.Exists(one => one.Id == coin.Output.TxId)));
-        var funds = await Funds.Of(facts, node, key, order, cancellation);
-        FundsRefusal? refusal = null;
-        if (!_isAffordable)
-            _coinsToJoin = funds.Plan(record.Unpaid, out refusal).Sum(one => one.Payees == 0 ? one.Payment.Transaction.Inputs.Count : 0);
-        if (refusal is not null || funds.Next(payees, isJoining, out refusal) is not [var step, ..] steps)
+        if (refusal is not null)
         {
             if (await record.Refresh(cancellation)) return null;   // the coins may be missing because another call has paid this id
-            if (refusal!.IsTemporary) WaitForBlock(isJoining ? JoinsPending : TooManyPending);
-            else if (coins.IsBehind) turn.Invalidate();
+            if (refusal.IsTemporary) WaitForBlock(isJoining ? JoinsPending : TooManyPending);
+            else if (await turn.ReadSeveral(cancellation) is { } best) return await Choose(best, payees, isJoining, cancellation);
+            else if (turn.IsBehind(coins)) turn.Invalidate();
             else throw Refused(refusal.Reason);
             return null;
         }
 
         _isAffordable = true;
-        if (step.Payees > 0) return Reserve(steps, funds);
+        if (steps[0].Payees > 0) return Reserve(steps, funds);
         if (await record.Refresh(cancellation)) return null;
         if (Joins.NextNote(_coinsToJoin) is { } progress) note(progress);
         return Reserve(steps, funds);
+    }
+
+    /// <summary>Returns the next payment or its joins; none if there is a refusal.</summary>
+    private List<FundsStep> Plan(Funds funds, IReadOnlyList<Payee> payees, bool isJoining, out FundsRefusal? refusal)
+    {
+        if (!_isAffordable)
+        {
+            var all = funds.Plan(record.Unpaid, out refusal);
+            _coinsToJoin = all.Sum(one => one.Payees == 0 ? one.Payment.Transaction.Inputs.Count : 0);
+            if (refusal is not null) return [];
+        }
+
+        return funds.Next(payees, isJoining, out refusal);
     }
 
     private bool MayBeAffordable(UInt128 units) => _isAffordable || order.PaysAll || Funds.Sum(record.Unpaid) <= units;
@@ -132,9 +138,9 @@ internal sealed class PaymentSigner(
     {
         turn.Invalidate();
         var accepted = new List<Transaction>();
-        foreach (var transaction in lacked.Take(MaxParents))
+        foreach (var transaction in lacked.Take(PaymentRecord.MaxParents))
         {
-            if ((await watch.Ask(transaction, cancellation)).Kind <= FateKind.Pending) accepted.Add(transaction);
+            if ((await watch.Ask(transaction, cancellation)).Kind <= FateKind.Held) accepted.Add(transaction);
         }
 
         return accepted;
@@ -144,8 +150,16 @@ internal sealed class PaymentSigner(
     private List<Reserved>? TryFewCoins(CoinList coins)
     {
         if (order.PaysAll || order.Payees.Count > FewPayees || record.Covered > 0) return null;
-        var funds = new Funds(coins.FewUnspent(), key, order, blockTime: null);
-        return funds.Plan(order.Payees, out var refusal) is [{ Payees: > 0 }] steps && refusal is null ? Reserve(steps, funds) : null;
+        if (TryPay(coins.FewUnspent()) is not var (step, funds)) return null;
+        if (coins.DrawInPlaceOf(step.Payment) is { } drawn && TryPay(drawn) is { } other && other.Step.Payment.Fee <= step.Payment.Fee)
+            (step, funds) = other;
+        return Reserve([step], funds);
+
+        (FundsStep Step, Funds Funds)? TryPay(AvailableFacts few)
+        {
+            var purse = new Funds(few, key, order, blockTime: null);
+            return purse.Plan(order.Payees, out var refusal) is [{ Payees: > 0 } only] && refusal is null ? (only, purse) : null;
+        }
     }
 
     private List<Reserved> Reserve(List<FundsStep> steps, Funds funds)
@@ -163,6 +177,20 @@ internal sealed class PaymentSigner(
         return false;
     }
 
+    /// <summary>Makes the refusals that can be known beforehand. After the bytes have left, these would not free the id.</summary>
+    private async Task ThrowIfNodesRefuse(Reserved next, CancellationToken cancellation)
+    {
+        if (await next.Funds.CheckFee(next.Step, node, cancellation) is { } cheap) throw Refused(cheap);
+        try
+        {
+            await node.CheckRightToPay(cancellation);
+        }
+        catch (NodeException refusal) when (refusal.IsForbidden)
+        {
+            throw Refused(refusal.Message, refusal);
+        }
+    }
+
     /// <summary>Stores a payment, and submits it. Returns whether a node has accepted it.</summary>
     private async Task<bool> Pay(Reserved payment, int first, CancellationToken cancellation)
     {
@@ -174,21 +202,10 @@ internal sealed class PaymentSigner(
         }
 
         if (!await record.TryAdd(new JournalItem.Signed(first, step.Payees, signed), parents, cancellation)) return false;
-        (_fees[signed.Id], payment.IsSent) = (step.Payment.Fee, true);
-        var refused = await Submit(signed, cancellation);
-        for (var offers = 1; refused is { LacksInput: true } && offers < MaxOffers && await TryGiveParents(signed, cancellation); offers++)
-        {
-            await Task.Delay(Backoff.Lag.After(offers), time, cancellation);
-            refused = await Submit(signed, cancellation);
-        }
-
-        if (refused is null) return Accepted();
+        _fees[signed.Id] = step.Payment.Fee;
+        turn.Own.Remember(signed);
+        if ((await watch.Send(signed, cancellation)).IsAccepted) return true;
         turn.Invalidate();
-
-        // A node repeats lost calls within its cluster, so it may have accepted the bytes before a block brought the rival.
-        if (refused.Rival is not null) return false;
-        payment.IsSent = false;   // first, because a journal that fails may have stored the entry, and then nobody may submit the bytes
-        if (await record.TryDiscard(first)) ThrowUnlessRace(refused);
         return false;
     }
 
@@ -198,17 +215,23 @@ internal sealed class PaymentSigner(
         var submitted = joins.ConvertAll(join => Submit(join.Signed, cancellation));
         try
         {
-            if (Array.Find(await Task.WhenAll(submitted), refusal => refusal is not null) is not { } refused) return Accepted();
+            var refused = Array.Find(await Task.WhenAll(submitted), refusal => refusal is not null);
+            _refusedSince = refused is null ? null : _refusedSince ?? time.GetTimestamp();
+            if (refused is null) return true;
             turn.Invalidate();
-            ThrowUnlessRace(refused);
-            return false;
+
+            // Other coins, or the same ones a moment later, may be accepted.
+            var isRace = refused.Outcome is NodeException.Conflict or NodeException.NotRelayed or NodeException.Invalid;
+            if (isRace && time.GetElapsedTime(_refusedSince!.Value) < OwnPayments.LongestLag) return false;
+            throw Refused(refused.Message, refused);
         }
         finally
         {
             foreach (var (join, submission) in joins.Zip(submitted))
             {
-                join.IsSent = !submission.IsCompletedSuccessfully || await submission is null;
-                if (submission.IsCompletedSuccessfully && join.IsSent) Joins.Add(join.Step.Payment);
+                if (submission.IsCompletedSuccessfully && await submission is not null) continue;
+                turn.Own.Remember(join.Signed);
+                if (submission.IsCompletedSuccessfully) Joins.Add(join.Step.Payment);
             }
         }
     }
@@ -228,30 +251,6 @@ internal sealed class PaymentSigner(
         }
     }
 
-    /// <summary>Submits the stored ancestors that the node lacks. Returns false if offering the child again cannot help.</summary>
-    private async Task<bool> TryGiveParents(Transaction child, CancellationToken cancellation)
-    {
-        watch.NextRound();
-        return await watch.AskParents(child, cancellation) is null or { Refusal.LacksInput: true };
-    }
-
-    private bool Accepted()
-    {
-        (Conflicts, _lackingSince) = (0, null);
-        return true;
-    }
-
-    /// <summary>Returns if other coins, or the same ones a moment later, may be accepted.</summary>
-    private void ThrowUnlessRace(NodeException refused)
-    {
-        var isRace = refused.LacksInput
-            ? time.GetElapsedTime(_lackingSince ??= time.GetTimestamp()) < OwnPayments.LongestLag
-            : (refused.Outcome is NodeException.Conflict or NodeException.NotRelayed || refused.Rival is not null)
-                && ++Conflicts < MaxConflicts;
-        if (!isRace) throw Refused(refused.Message, refused);
-        if (refused.LacksInput) Obstacle = NodeIsBehind;
-    }
-
     /// <summary>Reads the pending parents of a transaction and their ancestors that are not final, except those in the record.</summary>
     /// <returns>
     /// Null if the node has dropped one meanwhile. Stored without it, the transaction could neither be completed nor be proven lost.
@@ -261,7 +260,7 @@ internal sealed class PaymentSigner(
         var ancestors = new List<Transaction>();
         var seen = pendingParents.ToHashSet();
         var open = new Queue<(Hash256 Txid, bool IsPending)>(seen.Select(txid => (txid, true)));
-        while (ancestors.Count < MaxParents && open.TryDequeue(out var next))
+        while (ancestors.Count < PaymentRecord.MaxParents && open.TryDequeue(out var next))
         {
             var own = turn.Own.Find(next.Txid);
             if (record.Knows(next.Txid) || own is { IsFinal: true }) continue;
@@ -288,9 +287,5 @@ internal sealed class PaymentSigner(
     private PaymentException Refused(string reason, NodeException? cause = null) => new(reason, cause!) { Payees = record.Covered };
 
     /// <summary>A signed transaction whose coins no other call of the wallet takes.</summary>
-    private sealed record Reserved(FundsStep Step, Transaction Signed, Funds Funds)
-    {
-        /// <summary>Whether some node may have it, or may be given it.</summary>
-        public bool IsSent { get; set; }
-    }
+    private sealed record Reserved(FundsStep Step, Transaction Signed, Funds Funds);
 }

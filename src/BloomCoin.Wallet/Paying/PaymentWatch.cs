@@ -1,20 +1,34 @@
+using System.Security.Cryptography;
 using BloomCoin.Chain;
 
 namespace BloomCoin.Wallet.Paying;
 
-/// <summary>Finds out what has become of stored transactions, and submits those again that the node does not have.</summary>
+/// <summary>Submits stored transactions, and finds out what has become of them (spec/payments 4, rules 2 and 3).</summary>
 /// <remarks>
-/// Two nodes can accept transactions that spend the same coins. Only a block decides between them, and only a final block can be relied on.
-/// A transaction is lost when such a block spends its coins, or those of an ancestor, in another transaction.
+/// Any request can arrive twice, at different nodes, so a refusal does not show that no node has the bytes. Two nodes can also accept
+/// transactions that spend the same coins. Only a final block decides between them.
 /// </remarks>
 internal sealed class PaymentWatch(IWalletNode node, PaymentRecord record, OwnPayments own)
 {
     private readonly Dictionary<Hash256, Fate> _fates = [];
 
-    /// <summary>Forgets everything that can change, so that the next questions reach the node.</summary>
-    public void NextRound()
+    /// <summary>The final blocks that a node has named as the rivals of transactions.</summary>
+    private readonly HashSet<(Hash256 Txid, string Block)> _rivals = [];
+
+    /// <summary>The transactions that were read because a node lacks an input, and that are final.</summary>
+    private readonly HashSet<Hash256> _finalParents = [];
+
+    private bool _isSlow;
+
+    /// <summary>Forgets everything that can change, so that the next questions reach a node.</summary>
+    /// <param name="isSlow">Whether the order takes so long that the answers may come from a node that is cut off.</param>
+    public void NextRound(bool isSlow)
     {
-        foreach (var (txid, _) in _fates.Where(known => known.Value.Kind != FateKind.Final).ToList()) _fates.Remove(txid);
+        _isSlow = isSlow;
+        foreach (var (txid, fate) in _fates)
+        {
+            if (fate.Kind is not (FateKind.Final or FateKind.Lost)) _fates.Remove(txid);
+        }
     }
 
     /// <summary>Returns the fate of the version of a part that has the best one. A part is lost only if all its versions are.</summary>
@@ -38,25 +52,44 @@ internal sealed class PaymentWatch(IWalletNode node, PaymentRecord record, OwnPa
         return best!;
     }
 
-    /// <summary>Returns the fate of a transaction that some node may have.</summary>
-    public async Task<Fate> Ask(Transaction transaction, CancellationToken cancellation)
+    /// <summary>Returns the fate of a transaction that some node may have, and submits it if a node lacks it.</summary>
+    public async Task<Fate> Ask(Transaction transaction, CancellationToken cancellation) => _fates.GetValueOrDefault(transaction.Id)
+        ?? Record(await LookUp(transaction, cancellation) ?? await AskParents(transaction, cancellation)
+            ?? await Submit(transaction, cancellation));
+
+    /// <summary>Returns the fate of a transaction that was just stored, and that no node can have yet.</summary>
+    public async Task<Fate> Send(Transaction transaction, CancellationToken cancellation) =>
+        Record(await Submit(transaction, cancellation));
+
+    private Fate Record(Fate fate)
     {
-        if (_fates.TryGetValue(transaction.Id, out var known)) return known;
-        var fate = _fates[transaction.Id] = await node.Find(transaction.Id, cancellation) switch
-        {
-            { Block: { } block } found => new Fate(transaction, block.IsFinal() ? FateKind.Final : FateKind.InBlock, block, found.Fee),
-            { } found => new Fate(transaction, found.IsContested ? FateKind.Contested : FateKind.Pending, Fee: found.Fee),
-            null => await AskParents(transaction, cancellation) ?? await Submit(transaction, cancellation),
-        };
         own.Update(fate);
-        return fate;
+        return _fates[fate.Transaction.Id] = fate;
+    }
+
+    /// <summary>Returns null if a node lacks the transaction.</summary>
+    /// <remarks>
+    /// A slow order looks a random number of times. With a fixed number of requests in each round, a balancer that rotates strictly could
+    /// give all look-ups, or all submissions, to a node that is cut off.
+    /// </remarks>
+    private async Task<Fate?> LookUp(Transaction transaction, CancellationToken cancellation)
+    {
+        var isLacked = false;
+        while (true)
+        {
+            var found = await node.Find(transaction.Id, cancellation);
+            if (found?.Block?.IsFinal() == true) return new Fate(transaction, FateKind.Final, found.Block, found.Fee);
+            isLacked |= found is null;
+            if (_isSlow && RandomNumberGenerator.GetInt32(2) == 0) continue;
+            return isLacked ? null : new Fate(transaction, found!.IsContested ? FateKind.Contested : FateKind.Held, found.Block, found.Fee);
+        }
     }
 
     /// <summary>
-    /// Submits the parents that the node lacks, and returns null if it has all of them then. It may have forgotten a lost one, and then
+    /// Submits the parents that a node lacks, and returns null if all are accepted then. A node may have forgotten a lost parent, and then
     /// cannot name the rival of its child.
     /// </summary>
-    public async Task<Fate?> AskParents(Transaction child, CancellationToken cancellation)
+    private async Task<Fate?> AskParents(Transaction child, CancellationToken cancellation)
     {
         var parents = record.ParentsOf(child).ToList();
         if (parents.Exists(parent => record.IsDiscarded(parent.Id))) return new Fate(child, FateKind.Lost);
@@ -74,13 +107,13 @@ internal sealed class PaymentWatch(IWalletNode node, PaymentRecord record, OwnPa
     private async Task<Fate> Submit(Transaction transaction, CancellationToken cancellation)
     {
         if (!await record.TryResume(cancellation)) return new Fate(transaction, FateKind.Outdated);
-        var first = await SubmitOnce(transaction, cancellation);
-        if (first.Kind != FateKind.Lost) return first;
+        var fate = await SubmitOnce(transaction, cancellation);
+        if (!_isSlow) return fate;
+        if (fate is { Kind: FateKind.Refused, Refusal.Outcome: NodeException.Invalid } && record.Knows(transaction.Id))
+            await StoreParents(transaction, cancellation);
 
-        // Nodes before version 0.3.0 read the rival's block after they have judged the transaction, and a reorganisation can come between.
-        // The second answer is judged with that block in place.
-        var second = await SubmitOnce(transaction, cancellation);
-        return second.Kind != FateKind.Lost || second.Block!.Hash == first.Block!.Hash ? second : new Fate(transaction, FateKind.Displaced);
+        // The node that has accepted the bytes may be the one that is cut off.
+        return fate.IsAccepted && await SubmitOnce(transaction, cancellation) is { Kind: not FateKind.Refused } second ? second : fate;
     }
 
     private async Task<Fate> SubmitOnce(Transaction transaction, CancellationToken cancellation)
@@ -88,13 +121,35 @@ internal sealed class PaymentWatch(IWalletNode node, PaymentRecord record, OwnPa
         try
         {
             await node.Submit(transaction, cancellation);
-            return new Fate(transaction, FateKind.Pending);
+            return new Fate(transaction, FateKind.Held);
         }
-        catch (NodeException refused) when (refused.Rival is not null || refused.Outcome is not null)
+        catch (NodeException refused) when (refused.Rival is not null || refused.Outcome is not null || refused.IsForbidden)
         {
-            return refused.Rival?.IsFinal() == true ? new Fate(transaction, FateKind.Lost, refused.Rival)
-                : refused.Rival is not null || refused.Outcome == NodeException.Conflict ? new Fate(transaction, FateKind.Displaced)
-                : new Fate(transaction, FateKind.Refused) { Refusal = refused };
+            if (refused.Rival is { } rival && await IsProof(transaction, rival, cancellation)) return new(transaction, FateKind.Lost, rival);
+            return refused.Rival is not null || refused.Outcome == NodeException.Conflict ? new Fate(transaction, FateKind.Displaced)
+                : new Fate(transaction, refused.IsInvalidEverywhere ? FateKind.Lost : FateKind.Refused) { Refusal = refused };
+        }
+    }
+
+    /// <remarks>
+    /// Nodes before version 0.3.0, which have no votes, read the rival's block after they have judged the transaction, and a reorganisation
+    /// can come between. Any later answer is judged with that block in place.
+    /// </remarks>
+    private async Task<bool> IsProof(Transaction transaction, BlockPlaceFacts rival, CancellationToken cancellation) =>
+        rival.IsFinal() && (!_rivals.Add((transaction.Id, rival.Hash)) || await node.HasVotes(rival.Height, cancellation));
+
+    /// <summary>
+    /// Stores the parents of a refused transaction that are not final. One may be in a block that only a sealer has that is cut off, and
+    /// without that parent the transaction could neither be completed nor be proven lost.
+    /// </summary>
+    private async Task StoreParents(Transaction child, CancellationToken cancellation)
+    {
+        var unknown = child.Inputs.Select(input => input.Spends.TxId).Except(_finalParents).Where(txid => !record.Knows(txid));
+        foreach (var txid in unknown.Take(PaymentRecord.MaxParents).ToList())
+        {
+            if ((own.Find(txid)?.Transaction ?? await node.Read(txid, cancellation)) is not { } parent) continue;
+            if (parent.CreatesCoins || (await node.Find(txid, cancellation))?.Block?.IsFinal() == true) _finalParents.Add(txid);
+            else if (!await record.TryAdd(new JournalItem.Parent(parent), [], cancellation)) return;
         }
     }
 }
@@ -106,7 +161,7 @@ internal sealed class PaymentWatch(IWalletNode node, PaymentRecord record, OwnPa
 /// <param name="Fee">Its fee in units, if the node has said it.</param>
 internal sealed record Fate(Transaction Transaction, FateKind Kind, BlockPlaceFacts? Block = null, ulong? Fee = null)
 {
-    /// <summary>Why the node refuses it, or an ancestor of it; null for other kinds than <see cref="FateKind.Refused"/>.</summary>
+    /// <summary>Why the node refuses it, or an ancestor of it; null if the node has it, or has a rival.</summary>
     public NodeException? Refusal { get; init; }
 
     /// <summary>Whether the node has it, pending or in a block.</summary>
@@ -118,11 +173,8 @@ internal enum FateKind
 {
     Final,
 
-    /// <summary>It is in a block that is not final.</summary>
-    InBlock,
-
-    /// <summary>It waits for a block.</summary>
-    Pending,
+    /// <summary>It waits for a block, or is in one that is not final.</summary>
+    Held,
 
     /// <summary>It waits for a block, and so does a rival at another node.</summary>
     Contested,

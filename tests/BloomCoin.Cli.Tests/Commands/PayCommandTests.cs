@@ -324,23 +324,26 @@ public sealed class PayCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task A_rejected_payment_exits_1_with_rule_and_reason()
+    public async Task A_payment_that_is_valid_nowhere_exits_1_with_rule_and_reason()
     {
         _node.Own(_key.Address, 5 * Bloom);
-        _node.JudgeTransaction = transaction => new(transaction.Id, SubmitOutcome.Invalid, 7, "it pays more than it spends");
+        _node.JudgeTransaction = transaction => new(transaction.Id, SubmitOutcome.Invalid, (int)Rule.Transactions, "it has no outputs");
         Assert.Equal(1, await Pay("1"));
         Assert.Single(_node.Submitted);
-        AssertError("the transaction was rejected: it breaks rule 7: it pays more than it spends");
+        AssertError("the transaction was rejected: it breaks rule 3: it has no outputs");
     }
 
-    [Fact]
-    public async Task A_payment_whose_input_never_arrives_is_repeated_and_then_exits_1_with_rule_and_reason()
+    [Theory]   // a node names the same rule for all of them, and another node may have accepted a copy of the request
+    [InlineData("input 0 spends an output which does not exist"), InlineData("the outputs have 6 units, its inputs 5")]
+    public async Task A_payment_that_breaks_rule_6_is_repeated_and_then_exits_1_as_undecided_with_rule_and_reason(string reason)
     {
         _node.Own(_key.Address, 5 * Bloom);
-        _node.JudgeTransaction = transaction => new(transaction.Id, SubmitOutcome.Invalid, 6, "the output does not exist");
+        _node.JudgeTransaction = transaction => new(transaction.Id, SubmitOutcome.Invalid, (int)Rule.Spending, reason);
         Assert.Equal(1, await Pay("1"));
         Assert.InRange(_node.Submitted.Count, 2, 100);
-        AssertError("the transaction was rejected: it breaks rule 6: the output does not exist");
+        var txid = Assert.Single(_node.Submitted.Select(sent => sent.Id).Distinct());
+        AssertError($"transaction {txid} has vanished, and the transaction was rejected: it breaks rule 6: {reason}; "
+            + "another node may still have it: check it with bloom tx before you pay again");
     }
 
     [Fact]   // the node repeats a lost call to its grains, and the transaction may be in a block by then

@@ -28,7 +28,7 @@ internal sealed record PaySession(CommandContext Context, NodeApi Node, PrivateK
 
     public void Note(string line) => Context.Error.WriteLine($"bloom: {line}");
 
-    public Task<NetworkFacts> GetNetwork(CancellationToken cancellation) => Node.Get("network", ApiJson.Default.NetworkFacts, cancellation);
+    public Task<NetworkFacts> GetNetwork(CancellationToken cancellation) => new HttpWalletNode(Node).ReadNetwork(cancellation);
 
     /// <summary>Returns how long to wait for finality.</summary>
     public TimeSpan WaitOn(NetworkFacts network) =>

@@ -1,0 +1,87 @@
+using System.Net;
+using System.Net.Http.Json;
+using BloomCoin.Chain;
+
+namespace BloomCoin.Wallet.Tests;
+
+/// <summary>Everything between a wallet and the nodes: it chooses a node, and loses, delays and repeats requests and answers.</summary>
+internal sealed class Balancer(LaggingNetwork network, Random random, SimulatedTime time)
+{
+    /// <summary>When a wallet gives a request up.</summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
+
+    /// <summary>The position in a strict rotation; null if each request goes to a random node.</summary>
+    public int? Turn { get; set; }
+
+    /// <summary>The share of the requests that fail, in percent.</summary>
+    public int Failures { get; set; }
+
+    /// <summary>The share of the requests of which a further node gets a copy, before the answer or long after it, in percent.</summary>
+    public int Repeats { get; set; }
+
+    /// <summary>The share of the requests and of the answers that take up to 20 s, so that others overtake them, in percent.</summary>
+    public int Delays { get; set; }
+
+    public HttpMessageHandler CreateHandler(LaggingNetwork.Node? only) => new Handler(this, only);
+
+    private async Task<HttpResponseMessage> Send(string[] path, Transaction? submitted, LaggingNetwork.Node? only)
+    {
+        var (there, back) = (DrawDelay(), DrawDelay());
+        if (Happens(Repeats)) time.After(random.Next(2) == 0 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(random.Next(20_000)), Copy);
+        if (there > Timeout)
+        {
+            time.After(there, Copy);
+            return await GiveUp(Timeout).ConfigureAwait(false);
+        }
+
+        await Task.Delay(there, time).ConfigureAwait(false);
+        var (node, fault) = (only ?? Choose(), Happens(Failures) ? random.Next(7) : -1);
+        if (node.Fault == NodeFault.Hangs) return await GiveUp(Timeout - there).ConfigureAwait(false);
+
+        // The first four failures come before the node has the request, and the others after it has carried it out.
+        var answer = fault is >= 0 and < 4 ? null : node.Answer(path, submitted);
+        if (there + back > Timeout) return await GiveUp(Timeout - there).ConfigureAwait(false);
+        await Task.Delay(back, time).ConfigureAwait(false);
+        return fault switch
+        {
+            -1 => answer!,
+            0 => new(HttpStatusCode.TooManyRequests),
+            1 or 4 => new(HttpStatusCode.ServiceUnavailable),
+            2 => network.Busy(),
+            3 or 5 => throw new HttpRequestException("the connection was reset"),
+            _ => new(HttpStatusCode.GatewayTimeout),
+        };
+
+        void Copy()
+        {
+            if (Choose() is { Fault: not NodeFault.Hangs } other) other.Answer(path, submitted).Dispose();
+        }
+    }
+
+    private bool Happens(int percent) => random.Next(100) < percent;
+
+    private TimeSpan DrawDelay() => TimeSpan.FromMilliseconds(1 + random.Next(Happens(Delays) ? random.GetItems([300, 20_000], 1)[0] : 3));
+
+    private LaggingNetwork.Node Choose() => network.Nodes[(Turn++ ?? random.Next(network.Nodes.Count)) % network.Nodes.Count];
+
+    /// <summary>Fails as a handler does whose time limit is over.</summary>
+    private async Task<HttpResponseMessage> GiveUp(TimeSpan after)
+    {
+        await Task.Delay(after, time).ConfigureAwait(false);
+        throw new TaskCanceledException();
+    }
+
+    private sealed class Handler(Balancer balancer, LaggingNetwork.Node? only) : HttpMessageHandler
+    {
+        /// <remarks>A request goes on after its caller has left. A cancelled delay would also continue on the thread pool.</remarks>
+        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            Transaction? submitted = null;
+            if (request.Content is JsonContent { Value: SignedTransaction { Hex: { } hex } })
+                Assert.True(Transaction.TryParse(Convert.FromHexString(hex), out submitted, out _));
+            var answer = await balancer.Send(request.RequestUri!.AbsolutePath.Split('/')[3..], submitted, only).ConfigureAwait(false);
+            cancellationToken.ThrowIfCancellationRequested();
+            return answer;
+        }
+    }
+}
