@@ -62,7 +62,8 @@ public sealed class FaultyNetworkTests : IDisposable
         {
             var (other, at) = (network.Nodes[random.Next(1, network.Nodes.Count)], random.Next(programs.Count));
             other.SealAlone();
-            if (random.Next(3) == 0) other.Suffer(Draw([.. Enum.GetValues<NodeFault>(), NodeFault.CutOff, NodeFault.None]));
+            if (random.Next(2) == 0) other.Suffer(Draw([.. Enum.GetValues<NodeFault>(), NodeFault.CutOff, NodeFault.None]));
+            if (random.Next(2) == 0) other.AcceptRivals(_key.Address);
             if (random.Next(6) > 0) return;
             var killed = programs[at];
             all.Add(programs[at] = new Program(node, _key, journal));
@@ -167,18 +168,18 @@ public sealed class FaultyNetworkTests : IDisposable
     [Fact]
     public void A_large_order_is_paid_while_small_ones_flow() => Search((random, time) =>
     {
-        var network = new LaggingNetwork(random, time, _key.Address, Enumerable.Repeat(Coin, 400)) { LongestLag = 1000 };
+        var network = new LaggingNetwork(random, time, _key.Address, Enumerable.Repeat(Coin, 900)) { LongestLag = 500 };
         using var node = network.Connect();
         using var wallet = new BloomWallet(node, _key, new MemoryJournal());
         time.Run(async () =>
         {
             var small = new List<Task>();
             Task? large = null;
-            for (var number = 0; number < 300 && large?.IsCompleted != true; number++)
+            for (var number = 0; number < 500 && large?.IsCompleted != true; number++)
             {
                 small.Add(wallet.Pay($"{number}", new Payee(TestBlocks.Alice, 1)));
-                if (number == 20) large = wallet.Pay("large", new Payee(TestBlocks.Bob, 30 * Coin));
-                await Task.Delay(TimeSpan.FromMilliseconds(50), time);
+                if (number == 50) large = wallet.Pay("large", new Payee(TestBlocks.Bob, 30 * Coin));
+                await Task.Delay(TimeSpan.FromMilliseconds(10), time);
             }
 
             Assert.True(large!.IsCompletedSuccessfully, "the large order starves");

@@ -155,6 +155,16 @@ internal sealed class LaggingNetwork
             if (Fault is NodeFault.CutOff or NodeFault.KnowsCutOff && _sealedAlone.Count == 0) _sealedAlone.UnionWith(Pool.Keys);
         }
 
+        /// <summary>Accepts the payments of another device of a key, which spend some of its coins and pay them back.</summary>
+        public void AcceptRivals(Hash256 owner)
+        {
+            foreach (var coin in ListCoins(owner).Outputs.Where(_ => network._random.Next(2) == 0))
+            {
+                Assert.True(OutPoint.TryParse(coin.Output, out var output));
+                Submit(TestBlocks.Spend(output, coin.Amount, owner)).Dispose();
+            }
+        }
+
         public HttpResponseMessage Answer(string[] path, Transaction? submitted)
         {
             var answer = (submitted, Fault) switch

@@ -11,8 +11,8 @@ internal static class OneKeyLoad
 {
     public const int AtOnce = 100;
 
-    /// <summary>Takes the node, its token, the key file and the number of orders, and returns the orders a second.</summary>
-    public delegate Task<double> Run(Uri node, string token, string keyFile, int orders);
+    /// <summary>Takes the node, its token, the key file and the numbers of orders and programs. Returns the orders a second.</summary>
+    public delegate Task<double> Run(Uri node, string token, string keyFile, int orders, int programs);
 
     /// <summary>Returns <see cref="Measure"/> with the libraries of another release.</summary>
     /// <param name="folder">The folder with that release's BloomCoin.Wallet.dll.</param>
@@ -21,19 +21,27 @@ internal static class OneKeyLoad
             .GetType(typeof(OneKeyLoad).FullName!)!.GetMethod(nameof(Measure))!.CreateDelegate<Run>();
 
     /// <inheritdoc cref="Run"/>
-    public static async Task<double> Measure(Uri node, string token, string keyFile, int orders)
+    /// <remarks>Each program is a wallet with its own connections. The programs share only the key, and the file of the journal.</remarks>
+    public static async Task<double> Measure(Uri node, string token, string keyFile, int orders, int programs)
     {
         using var key = KeyFile.Read(keyFile).Key!;
         using var supplier = PrivateKey.Generate();
-        using var api = new NodeApi(node, token, TimeProvider.System);
-        using var wallet = new BloomWallet(api, key, new FileJournal($"{keyFile}.{Guid.NewGuid():N}.journal"));
-        var watch = Stopwatch.StartNew();
-        await Parallel.ForAsync(0, orders, new ParallelOptions { MaxDegreeOfParallelism = AtOnce }, async (number, cancellation) =>
-        {
-            var payout = await wallet.Pay($"{number}", new Payee(supplier.Address, 1000), cancellation);
-            if (payout.Receipt is null) throw new InvalidOperationException(payout.Parts[0].WhyNoReceipt);
-        });
+        var (journal, watch) = ($"{keyFile}.{Guid.NewGuid():N}.journal", Stopwatch.StartNew());
+        await Task.WhenAll(Enumerable.Range(0, programs).Select(Pay));
         return orders / watch.Elapsed.TotalSeconds;
+
+        async Task Pay(int program)
+        {
+            using var api = new NodeApi(node, token, TimeProvider.System);
+            using var wallet = new BloomWallet(api, key, new FileJournal(journal));
+            var share = Enumerable.Range(0, orders).Where(number => number % programs == program);
+            var options = new ParallelOptions { MaxDegreeOfParallelism = AtOnce / programs };
+            await Parallel.ForEachAsync(share, options, async (number, cancellation) =>
+            {
+                var payout = await wallet.Pay($"{number}", new Payee(supplier.Address, 1000), cancellation);
+                if (payout.Receipt is null) throw new InvalidOperationException(payout.Parts[0].WhyNoReceipt);
+            });
+        }
     }
 
     private sealed class ReleaseContext(string folder) : AssemblyLoadContext

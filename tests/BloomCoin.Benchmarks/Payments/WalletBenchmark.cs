@@ -34,26 +34,26 @@ internal static class WalletBenchmark
         using var api = new NodeApi(node, Deployment.Token, TimeProvider.System);
         using var funding = new BloomWallet(api, network.Payers.Treasury, new MemoryJournal());
         var orders = Sizes.Limit(400, 2);
-        await Compare(coins: 200, Sizes.Limit(2 * OneKeyLoad.AtOnce, 1));   // compiles the code of the node and of both wallets
-        Console.WriteLine($"| coins | orders a second, of {orders} with {OneKeyLoad.AtOnce} at a time | baseline | ratio |");
-        Console.WriteLine("|---|---|---|---|");
-        foreach (var coins in Sizes.Cases(1, 200, Sizes.Coins(30_000)))
+        await Compare(programs: 1, coins: 200, Sizes.Limit(2 * OneKeyLoad.AtOnce, 1));   // compiles the code of the node and of both wallets
+        Console.WriteLine($"| programs | coins | orders a second, of {orders} with {OneKeyLoad.AtOnce} at a time | baseline | ratio |");
+        Console.WriteLine("|---|---|---|---|---|");
+        foreach (var (programs, coins) in Sizes.Cases((1, 1), (1, 200), (1, Sizes.Coins(30_000)), (4, 1), (4, 200)))
         {
-            var (rate, former) = await Compare(coins, orders);
-            Console.WriteLine($"| {coins} | {rate:0} | {former:0} | {rate / former:0.0} |");
+            var (rate, former) = await Compare(programs, coins, orders);
+            Console.WriteLine($"| {programs} | {coins} | {rate:0} | {former:0} | {rate / former:0.00} |");
         }
 
         Console.WriteLine();
 
         // Each order turns one coin into one coin, so both wallets find the same number.
-        async Task<(double Rate, double? Baseline)> Compare(int coins, int count)
+        async Task<(double Rate, double? Baseline)> Compare(int programs, int coins, int count)
         {
             using var key = PrivateKey.Generate();
             var file = Path.Combine(Path.GetDirectoryName(network.NetworkFile)!, $"{key.Address}.key");
             KeyFile.Create(file, key);
             await funding.Pay($"{key.Address}", new WalletOrder(Enumerable.Repeat(new Payee(key.Address, Coin), coins)));
-            double? former = baseline is null ? null : await baseline(node, Deployment.Token, file, count);
-            return (await OneKeyLoad.Measure(node, Deployment.Token, file, count), former);
+            double? former = baseline is null ? null : await baseline(node, Deployment.Token, file, count, programs);
+            return (await OneKeyLoad.Measure(node, Deployment.Token, file, count, programs), former);
         }
     }
 

@@ -43,6 +43,7 @@ public sealed class PayCommandTests : IDisposable
         (_app.Variables[Cli.Http.NodeAddress.Variable], _app.Variables[NodeApi.TokenVariable]) = (server.Address, tokens[0].Secret);
         Assert.Equal(1, await Pay("1.5"));
         Assert.Contains("the token in BLOOM_TOKEN lacks the right to pay", _app.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("may have accepted", _app.Error, StringComparison.Ordinal);
         Assert.Empty(_node.Waiting);
 
         _app.Variables[NodeApi.TokenVariable] = tokens[1].Secret;

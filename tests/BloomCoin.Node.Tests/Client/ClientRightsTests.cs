@@ -73,6 +73,8 @@ public sealed class ClientRightsTests(ClientRightsTests.Sealer sealer) : IClassF
         using BloomWallet refused = reader.Node.OpenWallet(sealer.Key, journal), allowed = shop.Node.OpenWallet(sealer.Key, journal);
 
         var refusal = await Assert.ThrowsAsync<PaymentException>(() => Pay(refused));
+        Assert.Equal((PaymentFailure.Refused, true), (refusal.Failure, refusal.IsForbidden));
+        Assert.Empty(await journal.Read("order", CancellationToken.None));
         await Pay(allowed);
 
         Assert.Contains("needs the right to pay", refusal.Message, StringComparison.Ordinal);
