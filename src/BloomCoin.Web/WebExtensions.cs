@@ -32,6 +32,7 @@ public static class WebExtensions
             (sockets.MaxReadBufferSize, sockets.MaxWriteBufferSize) = (OpenStreams.MaxUnread, OpenStreams.MaxUnsent));
         services.AddSingleton(settings);
         AccessControl.AddTo(services);
+        services.AddSingleton<NetworkHeader>();
         services.AddSingleton<PendingTransactions>();
         services.AddSingleton<LatestPayments>();
         services.AddSingleton<FinalityWaits>();
@@ -83,6 +84,7 @@ public static class WebExtensions
         var settings = application.Services.GetRequiredService<WebSettings>();
         var hasProxies = settings.TrustedProxies.Count > 0;
         application.Use(AnswerHeaders.Add);
+        application.Use(application.Services.GetRequiredService<NetworkHeader>().Add);
         application.Use(UnquoteCallers);
         application.UseEntranceCaller();
         if (hasProxies) application.UseForwardedHeaders();   // without a list of proxies it would trust all clients
@@ -107,6 +109,7 @@ public static class WebExtensions
         application.UseWhen(context => !ApiDescription.IsPage(context), limited => limited.UseRequestTimeouts());
         application.UseAuthentication();
         Use<ApiRate>();   // before the policies, so that it also limits guesses of tokens
+        Use<NetworkHeader>();
         application.UseAuthorization();
         application.Use(RequestBodies.Receive);
         Use<PaymentGate>();
