@@ -85,6 +85,7 @@ public static class WebExtensions
         var hasProxies = settings.TrustedProxies.Count > 0;
         application.Use(AnswerHeaders.Add);
         application.Use(application.Services.GetRequiredService<NetworkHeader>().Add);
+        application.Use(RequestBodies.DiscardUnread);
         application.Use(UnquoteCallers);
         application.UseEntranceCaller();
         if (hasProxies) application.UseForwardedHeaders();   // without a list of proxies it would trust all clients

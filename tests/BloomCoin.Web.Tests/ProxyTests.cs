@@ -66,6 +66,45 @@ public sealed class ProxyTests
         }
     }
 
+    /// <summary>In a strict rotation, a client that repeats three requests would send each kind to the same node for ever.</summary>
+    /// <remarks>A random choice fails this test less than once in 10^17 runs.</remarks>
+    [Fact]
+    public async Task Behind_nginx_every_third_request_does_not_always_reach_the_same_one_of_three_nodes()
+    {
+        using WebServer odd = await WebServer.Start(network: Chain.ChainParameters.Mainnet), second = await WebServer.Start();
+        using var third = await WebServer.Start();
+        await using var proxy = await ProxyProcess.Several("nginx", [.. new[] { odd, second, third }.Select(web => web.Address.Authority)]);
+        proxy.Client.DefaultRequestHeaders.Host = null;
+        var reached = new HashSet<string>();
+        for (var request = 0; request < 300; request++)
+        {
+            using var answer = await proxy.Client.GetAsync("/api/v1/network", Cancellation);
+            if (request % 3 == 0) reached.Add(answer.Headers.GetValues("Bloom-Network").Single());
+        }
+
+        Assert.Equal(2, reached.Count);
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task Bodies_that_are_too_long_do_not_make_nginx_leave_out_the_nodes(bool isChunked)
+    {
+        using WebServer one = await WebServer.Start(), other = await WebServer.Start();
+        await using var proxy = await ProxyProcess.Several("nginx", [one.Address.Authority, other.Address.Authority]);
+        proxy.Client.DefaultRequestHeaders.Host = null;
+        var body = new byte[2 << 20];
+        for (var round = 0; round < 150; round++)
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Post, "/api/v1/payees")
+            {
+                Content = new ByteArrayContent(body) { Headers = { ContentType = new("application/json") } },
+                Headers = { TransferEncodingChunked = isChunked },
+            };
+            using var refused = await proxy.Client.SendAsync(request, Cancellation);
+            using var answer = await proxy.Client.GetAsync("/api/v1/network", Cancellation);
+            Assert.Equal((round, 413, 200), (round, (int)refused.StatusCode, (int)answer.StatusCode));
+        }
+    }
+
     private static async Task ServesANode(Func<Uri, Task<ProxyProcess>> start)
     {
         using var web = await WebServer.Start(Token, ["127.0.0.1/32"]);

@@ -7,6 +7,7 @@ using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Testing;
 using Microsoft.AspNetCore.Http.Metadata;
+using Microsoft.AspNetCore.Http.Timeouts;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -50,15 +51,30 @@ public sealed class RequestBodyTests : ITransactionsClient, IAsyncLifetime
         }
     }
 
-    [Fact]
-    public async Task The_framing_of_a_body_is_bounded_too()
+    /// <summary>A proxy that cannot finish writing a request counts that as a failure of the node.</summary>
+    [Theory, InlineData("/api/v1/payees", "", 413), InlineData("/api/v1/bans", "", 403), InlineData("/api/v1/nothing", "", 404)]
+    [InlineData("/api/v1/transactions", "Bloom-Network: 00000000\r\n", 421)]
+    public async Task The_connection_outlasts_a_refused_body_that_is_too_long(string path, string headers, int status)
     {
-        var route = Routes.Single(route => route.RoutePattern.RawText == "/api/v1/transactions");
-        using var socket = await Begin(route, "Transfer-Encoding: chunked");
-        var sending = Send(socket, string.Concat(Enumerable.Repeat($"1;{new string('x', 1000)}\r\n \r\n", 1300)));
-        Assert.Equal(413, await ReadStatus(socket));
-        await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        const int Length = 32 << 20;   // more than any limit of a route, and than that of Kestrel
+        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        await socket.ConnectAsync(IPAddress.Loopback, new Uri(_node.Address).Port);
+        await Send(socket, $"POST {path} HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n{headers}"
+            + $"Content-Length: {Length}\r\n\r\n");
+        await new NetworkStream(socket).WriteAsync(new byte[Length], TestContext.Current.CancellationToken);
+        Assert.Equal(status, await ReadStatus(socket));
     }
+
+    [Fact]
+    public async Task The_connection_outlasts_chunks_that_are_far_too_long()
+    {
+        var route = Routes.Single(route => route.RoutePattern.RawText == "/api/v1/payees");
+        Assert.Equal(413, await Post(route, length: 16 << 20, chunk: 1 << 20));
+    }
+
+    [Fact]
+    public void The_framing_of_a_body_is_bounded_by_the_time_limit_of_its_route() => Assert.DoesNotContain(
+        Routes, route => LimitOf(route) is not null && route.Metadata.GetMetadata<DisableRequestTimeoutAttribute>() is not null);
 
     [Theory, InlineData(true, true), InlineData(true, false), InlineData(false, true), InlineData(false, false)]
     public async Task An_upload_that_breaks_off_is_no_fault_of_the_node(bool isChunked, bool isReset)

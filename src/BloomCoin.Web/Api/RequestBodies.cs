@@ -8,18 +8,32 @@ namespace BloomCoin.Web.Api;
 
 /// <summary>Receives the whole body of a request before its route runs, and ends a request whose upload breaks off.</summary>
 /// <remarks>
-/// The limit of a route counts the content of the body. Kestrel would count the framing of chunks too, so whether a long body passes would
-/// depend on the proxy. A route without a limit reads its body as a stream.
+/// <para>
+/// Kestrel does not apply the limit of a route. It would close the connection unread, which a proxy that is still writing counts as a
+/// failure of the node. Without a limit, it discards the rest of a refused body, for at most 5 s.
+/// </para>
+/// <para>
+/// The limit counts the content, so whether a body passes does not depend on a proxy's chunks. Their framing takes no memory, and ends with
+/// the request's time limit. A route without a limit reads its body as a stream.
+/// </para>
 /// </remarks>
 internal static class RequestBodies
 {
-    /// <summary>The bytes on the wire for a chunk of one byte: its length, the byte, and two line ends.</summary>
-    private const int WorstFraming = 6;
-
-    /// <summary>The bytes on the wire for the last, empty chunk.</summary>
-    private const int LastChunk = 5;
-
     private static readonly PipeOptions WithoutPause = new(pauseWriterThreshold: 0, useSynchronizationContext: false);
+
+    /// <summary>Lifts Kestrel's limit for a request that was refused before <see cref="Receive"/>, or whose route takes no body.</summary>
+    public static Task DiscardUnread(HttpContext context, RequestDelegate next)
+    {
+        if (context.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: true })
+            context.Response.OnCompleted(LiftLimit, context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>());
+        return next(context);
+
+        static Task LiftLimit(object state)
+        {
+            if (state is IHttpMaxRequestBodySizeFeature { IsReadOnly: false } server) server.MaxRequestBodySize = null;
+            return Task.CompletedTask;
+        }
+    }
 
     /// <summary>Must come after the authorization, so that only a caller with the route's right can fill memory.</summary>
     public static Task Receive(HttpContext context, RequestDelegate next) =>
@@ -36,7 +50,8 @@ internal static class RequestBodies
         {
             if (server.MaxRequestBodySize is { } limit)
             {
-                if (context.Request.ContentLength is null) server.MaxRequestBodySize = (WorstFraming * limit) + LastChunk;
+                server.MaxRequestBodySize = null;
+                if (context.Request.ContentLength > limit) throw TooLong();
                 copy = new Pipe(WithoutPause);
                 var length = await Copy(context.Request.BodyReader, copy.Writer, limit, context.RequestAborted);
                 context.Request.Body = copy.Reader.AsStream();
@@ -71,7 +86,7 @@ internal static class RequestBodies
                 }
 
                 body.AdvanceTo(read.Buffer.End);
-                if (length > limit) throw new BadHttpRequestException("the body is too long", StatusCodes.Status413PayloadTooLarge);
+                if (length > limit) throw TooLong();
                 if (read.IsCompleted) return length;
                 cancellation.ThrowIfCancellationRequested();
             }
@@ -81,6 +96,8 @@ internal static class RequestBodies
             await copy.CompleteAsync();
         }
     }
+
+    private static BadHttpRequestException TooLong() => new("the body is too long", StatusCodes.Status413PayloadTooLarge);
 
     private sealed record WholeBody(PipeReader Reader, long Length) : IRequestBodyPipeFeature;
 }

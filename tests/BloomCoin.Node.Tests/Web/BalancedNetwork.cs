@@ -7,7 +7,7 @@ using BloomCoin.Web.Tests;
 
 namespace BloomCoin.Node.Tests.Web;
 
-/// <summary>Three sealers with fast blocks behind round robin, with the examples of deploy/proxy, but without HTTPS.</summary>
+/// <summary>Three sealers with fast blocks behind a balancer, with the examples of deploy/proxy, but without HTTPS.</summary>
 /// <remarks>A test needs the traits Proxies and Time. The sealers trust each other only for their keys.</remarks>
 [UnsupportedOSPlatform("windows")]
 internal sealed class BalancedNetwork : IAsyncDisposable

@@ -12,7 +12,7 @@ using BloomCoin.Web.Tests;
 
 namespace BloomCoin.Node.Tests.Web;
 
-/// <summary>One key pays at three real sealers, through round robin and through a rate limit.</summary>
+/// <summary>One key pays at three real sealers, through a balancer and through a rate limit.</summary>
 [Trait("Needs", "Time"), Trait("Needs", "Proxies"), Trait("Part", "Shipping"), UnsupportedOSPlatform("windows")]
 public sealed class BalancedPaymentsTests(ITestOutputHelper output)
 {
