@@ -75,10 +75,11 @@ public sealed class DirectLinks(IRelayHost host)
     }
 
     /// <summary>Sends a copy after <see cref="LateAfter"/>, unless the peer has committed its height by then.</summary>
-    public void Postpone(RelayPeer peer, int height, Action send) => _copies.Add([peer], height, _ => send());
+    public void Postpone(RelayPeer peer, int height, Action send) =>
+        _copies.Add([peer], height, _ => send(), isNeeded: () => true);
 
     /// <summary>Postpones the copies of a single vote. They are dropped if its height becomes final, whose commits replace them.</summary>
     /// <remarks>Below the tip, the first attempt has failed, and the rounds rely on the shorter wait.</remarks>
     public void PostponeVote(IReadOnlyList<RelayPeer> peers, int height, Action<RelayPeer> send) =>
-        (host.Tip.Height > height ? _copies : _votes).Add(peers.TakeWhile(_ => height > (host.Finality?.FinalHeight ?? 0)), height, send);
+        (host.Tip.Height > height ? _copies : _votes).Add(peers, height, send, isNeeded: () => height > (host.Finality?.FinalHeight ?? 0));
 }

@@ -10,11 +10,12 @@ internal sealed class LateCopies(IRelayHost host, TimeSpan delay)
     /// </summary>
     private readonly Queue<Copy> _postponed = new();
 
-    public void Add(IEnumerable<RelayPeer> peers, int height, Action<RelayPeer> send)
+    /// <summary>Postpones a copy. It is dropped as soon as <paramref name="isNeeded"/> returns false.</summary>
+    public void Add(IReadOnlyList<RelayPeer> peers, int height, Action<RelayPeer> send, Func<bool> isNeeded)
     {
         lock (_lock)
         {
-            _postponed.Enqueue(new Copy(peers, height, host.Time.GetTimestamp(), send));
+            _postponed.Enqueue(new Copy(peers, height, host.Time.GetTimestamp(), send, isNeeded));
             if (_postponed.Count > 1) return;
         }
 
@@ -58,8 +59,8 @@ internal sealed class LateCopies(IRelayHost host, TimeSpan delay)
         return (late, null);
     }
 
-    private sealed record Copy(IEnumerable<RelayPeer> Peers, int Height, long Since, Action<RelayPeer> Send)
+    private sealed record Copy(IReadOnlyList<RelayPeer> Peers, int Height, long Since, Action<RelayPeer> Send, Func<bool> IsNeeded)
     {
-        public IEnumerable<RelayPeer> Lagging => Peers.Where(peer => peer.CommittedHeight < Height && peer.IsOpen);
+        public IEnumerable<RelayPeer> Lagging => Peers.Where(peer => peer.CommittedHeight < Height && peer.IsOpen && IsNeeded());
     }
 }
