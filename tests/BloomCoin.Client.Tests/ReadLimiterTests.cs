@@ -53,6 +53,21 @@ public sealed class ReadLimiterTests : IDisposable
     }
 
     [Fact]
+    public async Task Reads_for_payments_have_places_of_their_own_when_all_others_are_taken()
+    {
+        for (var caller = 0; caller <= ReadLimiter.MaxOpen; caller++) Admit(caller, 1);
+        Assert.Equal((ReadLimiter.MaxOpen, 1), _limiter.Count);
+        var paying = Enumerable.Range(0, ReadLimiter.ReservedForPayments + 1)
+            .Select(caller => _limiter.Admit(caller, isForPayment: true, abort: null, Cancellation).AsTask()).ToList();
+        Assert.Equal((ReadLimiter.MaxOpen + ReadLimiter.ReservedForPayments, 2), _limiter.Count);
+
+        // The other read has waited longer, but cannot take this place.
+        (await paying[0])!.Dispose();
+        Assert.Equal((ReadLimiter.MaxOpen + ReadLimiter.ReservedForPayments, 1), _limiter.Count);
+        Assert.NotNull(await paying[^1]);
+    }
+
+    [Fact]
     public async Task A_freed_place_goes_to_the_caller_with_the_fewest_open_reads()
     {
         var first = await Task.WhenAll(Admit("first", 1000).Take(64));

@@ -15,12 +15,15 @@ namespace BloomCoin.Client.Reading;
 /// </remarks>
 /// <param name="time">The clock.</param>
 /// <param name="permits">The reads that run at a time.</param>
-/// <param name="maxOpen">The reads that are admitted at a time.</param>
+/// <param name="maxOpen">The reads that are admitted at a time, beside those in reserved places.</param>
 internal sealed class ReadLimiter(TimeProvider time, int permits, int maxOpen = ReadLimiter.MaxOpen) : IDisposable
 {
     public const string Refusal = "too many long reads are in progress";
 
     public const int MaxOpen = 128, MaxOpenPerCaller = MaxOpen / 2;
+
+    /// <summary>The places that reads for payments have however many other reads are open. They are shared by the same rule.</summary>
+    public const int ReservedForPayments = 16;
 
     /// <summary>The unsent bytes that each open read may have, and those that larger answers share.</summary>
     public const int OwnBytes = 1 << 20, SharedBytes = 64 << 20;
@@ -39,6 +42,7 @@ internal sealed class ReadLimiter(TimeProvider time, int permits, int maxOpen = 
     private readonly Dictionary<object, ReadCaller> _callers = [];
     private readonly LinkedList<LongRead> _waiting = [], _open = [];
     private long _sharedBytes;
+    private int _openForPayments;
 
     /// <summary>When the open reads were last checked for stalled clients.</summary>
     private long _checked = time.GetTimestamp();
@@ -65,7 +69,7 @@ internal sealed class ReadLimiter(TimeProvider time, int permits, int maxOpen = 
     public async ValueTask<LongRead?> Admit(object caller, bool isForPayment, Action? abort, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
-        var read = Enqueue((caller, isForPayment), isForPayment ? _paymentPermits : _permits, abort);
+        var read = Enqueue((caller, isForPayment), isForPayment, abort);
         if (read.Admitted.Task.IsCompleted) return read;
 
         // A refusal throws no exception, which would cost more than many reads.
@@ -103,34 +107,37 @@ internal sealed class ReadLimiter(TimeProvider time, int permits, int maxOpen = 
         if (read.Node.List != _open) return;
         TrySetUnsent(read, 0, mayRefuse: false);
         read.Caller.Open--;
+        if (read.Caller.IsForPayments) _openForPayments--;
         Remove(read);
-        while (FindNext() is { } next && HasRoom(next.Caller)) Open(next);
+        while (FindNext() is { } next) Open(next);
     }
 
     private static ConcurrencyLimiter NewQueue(int permits) => new(new() { PermitLimit = permits, QueueLimit = int.MaxValue });
 
-    private LongRead Enqueue(object key, ConcurrencyLimiter common, Action? abort)
+    private LongRead Enqueue(object key, bool isForPayment, Action? abort)
     {
         using var locked = _lock.EnterScope();
-        if (!_callers.TryGetValue(key, out var caller)) _callers[key] = caller = new ReadCaller(key, NewQueue(permits));
+        if (!_callers.TryGetValue(key, out var caller)) _callers[key] = caller = new ReadCaller(key, isForPayment, NewQueue(permits));
         caller.Reads++;
-        var read = new LongRead(this, caller, common, time) { Abort = abort };
+        var read = new LongRead(this, caller, isForPayment ? _paymentPermits : _permits, time) { Abort = abort };
         _waiting.AddLast(read.Node);
         if (HasRoom(caller)) Open(read);
         else AbortStalled();
         return read;
     }
 
-    private bool HasRoom(ReadCaller caller) => caller.Open < maxOpen - _open.Count;
+    private bool HasRoom(ReadCaller caller) =>
+        caller.Open < maxOpen - _open.Count || (caller.IsForPayments && caller.Open < ReservedForPayments - _openForPayments);
 
-    /// <summary>Returns the oldest waiting read of the callers with the fewest open ones.</summary>
-    private LongRead? FindNext() => _waiting.MinBy(read => read.Caller.Open);
+    /// <summary>Returns the oldest waiting read that has room, of the callers with the fewest open ones.</summary>
+    private LongRead? FindNext() => _waiting.Where(read => HasRoom(read.Caller)).MinBy(read => read.Caller.Open);
 
     private void Open(LongRead read)
     {
         _waiting.Remove(read.Node);
         _open.AddLast(read.Node);
         read.Caller.Open++;
+        if (read.Caller.IsForPayments) _openForPayments++;
         read.Admitted.SetResult(true);
     }
 
