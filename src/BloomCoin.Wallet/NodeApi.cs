@@ -15,6 +15,9 @@ public sealed class NodeApi : IDisposable
     /// <summary>The environment variable with the node's token. It is no option, because other users of a machine can read command lines.</summary>
     public const string TokenVariable = ApiNames.TokenVariable;
 
+    /// <summary>The environment variable with the <see cref="Network"/> that bloom and <see cref="NodeApi(Uri)"/> expect.</summary>
+    public const string NetworkVariable = ApiNames.NetworkVariable;
+
     /// <summary>How many bytes of a body get one more second, for a slow link and for the node to verify blocks.</summary>
     private const int BytesPerSecond = 10_000;
 
@@ -27,12 +30,12 @@ public sealed class NodeApi : IDisposable
     /// </summary>
     private static readonly TimeSpan ConnectionLifetime = TimeSpan.FromSeconds(30);
 
-    /// <summary>Connects with the token in the environment variable BLOOM_TOKEN, if there is one.</summary>
+    /// <summary>Connects with the token in the environment variable BLOOM_TOKEN, and the network in BLOOM_GENESIS, if set.</summary>
     /// <param name="node">The address, such as http://127.0.0.1:8080/.</param>
+    /// <exception cref="ArgumentException">BLOOM_GENESIS has no valid <see cref="Network"/>.</exception>
     public NodeApi(Uri node)
         : this(node, Environment.GetEnvironmentVariable(TokenVariable)?.Trim() is { Length: > 0 } token ? token : null, TimeProvider.System)
-    {
-    }
+        => Expect(Environment.GetEnvironmentVariable(NetworkVariable), NetworkVariable);
 
     /// <inheritdoc cref="NodeApi(Uri, string, TimeProvider, HttpMessageHandler)"/>
     /// <remarks>A proxy in the environment is used for other machines only. Finding it would also cost time.</remarks>
@@ -62,6 +65,14 @@ public sealed class NodeApi : IDisposable
     /// <summary>Receives a line whenever a request is repeated, a stream is lost or back, or the node has another address.</summary>
     public Action<string>? OnNote { get => Reader.OnNote; init => Reader = Reader with { OnNote = value }; }
 
+    /// <summary>The network that is expected: its genesis hash, or at least the first 8 digits. Null or empty keeps the default.</summary>
+    /// <remarks>
+    /// Without one, the first network that answers is expected from then on. An answer of any other network is a
+    /// <see cref="NodeException"/> with the status 421, which is not repeated, and ends a follower of payments.
+    /// </remarks>
+    /// <exception cref="ArgumentException">The value has another form.</exception>
+    public string? Network { get => Reader.Network.Expected; init => Expect(value, nameof(Network)); }
+
     /// <summary>Whether a follower of payments waits for a node that is down at the start, as it does during later outages.</summary>
     public bool WaitsForNode { get; init; }
 
@@ -78,7 +89,7 @@ public sealed class NodeApi : IDisposable
     /// <inheritdoc cref="NodeReader.LimitTime"/>
     internal TimeProvider LimitTime { get => Reader.LimitTime; init => Reader = Reader with { LimitTime = value }; }
 
-    internal NodeReader Reader { get; private init; }
+    internal NodeReader Reader { get; private set; }
 
     /// <summary>Returns whether the node answers soon.</summary>
     public async Task<bool> Answers(CancellationToken cancellation)
@@ -201,4 +212,11 @@ public sealed class NodeApi : IDisposable
     /// <summary>Returns a view that shares this object's connections, and must not be disposed.</summary>
     internal NodeApi With(Action<string>? onNote, bool waitsIfUnavailable = true) =>
         new(Reader with { OnNote = onNote, WaitsIfUnavailable = waitsIfUnavailable }) { WaitsForNode = WaitsForNode };
+
+    private void Expect(string? network, string setting)
+    {
+        if (network?.Trim() is not { Length: > 0 } digits) return;
+        if (!NetworkPin.IsValid(digits)) throw new ArgumentException($"{setting} is {digits}, but must be {NetworkPin.Form}");
+        Reader = Reader with { Network = new(Address, digits.ToLowerInvariant()) };
+    }
 }

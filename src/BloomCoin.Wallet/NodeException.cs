@@ -58,8 +58,11 @@ public sealed class NodeException : Exception
     public string? Cause { get; init; }
 
     /// <summary>Whether the node has answered and certainly not carried out the request.</summary>
-    public bool IsRefusal =>
-        Status is >= HttpStatusCode.BadRequest and < HttpStatusCode.InternalServerError and not HttpStatusCode.RequestTimeout;
+    public bool IsRefusal => !IsOtherNetwork
+        && Status is >= HttpStatusCode.BadRequest and < HttpStatusCode.InternalServerError and not HttpStatusCode.RequestTimeout;
+
+    /// <summary>Whether a node of another network has answered. That says nothing about the request on the caller's own network.</summary>
+    internal bool IsOtherNetwork => Status == HttpStatusCode.MisdirectedRequest;
 
     /// <summary>Whether a node that is not current has answered 503 in place of a "no".</summary>
     internal bool IsPremature { get; private init; }
@@ -82,8 +85,8 @@ public sealed class NodeException : Exception
     /// <summary>Whether the caller lacks a right.</summary>
     internal bool IsForbidden => Status is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden;
 
-    /// <summary>Whether a redirect names another address of the node, without which the request cannot succeed.</summary>
-    internal bool HasMoved { get; init; }
+    /// <summary>Whether the request needs another address: the one that a redirect names, or one of the right network.</summary>
+    internal bool HasMoved { get => field || IsOtherNetwork; init; }
 
     /// <summary>How long to wait after a passing refusal; null if the answer does not say.</summary>
     internal TimeSpan? RetryAfter { get; private init; }

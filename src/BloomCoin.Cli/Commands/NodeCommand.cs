@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Net;
 using BloomCoin.Cli.Http;
+using BloomCoin.Wallet.Reading;
 
 namespace BloomCoin.Cli.Commands;
 
@@ -21,6 +22,9 @@ public static class NodeCommand
             if (node is null) return context.End(ExitCode.Unusable, fault!);
             nodes = [node];
         }
+
+        if (context.Variable(NodeApi.NetworkVariable)?.Trim() is { Length: > 0 } network && !NetworkPin.IsValid(network))
+            return context.End(ExitCode.Unusable, $"{NodeApi.NetworkVariable} is {network}, but must be {NetworkPin.Form}");
 
         try
         {
@@ -84,6 +88,7 @@ public static class NodeCommand
     private static NodeApi Open(CommandContext context, Uri node) =>
         new(node, TokenFor(context, node), context.Time, context.CreateHandler(node))
         {
+            Network = context.Variable(NodeApi.NetworkVariable),
             LimitTime = context.LimitTime,
             OnSymbol = symbol => context.Symbol = symbol,
             OnNote = line => context.Error.WriteLine($"bloom: {line}"),

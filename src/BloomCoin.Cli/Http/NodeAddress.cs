@@ -47,7 +47,10 @@ public sealed class NodeOption : Option<Uri[]>
     public NodeOption()
         : base("--node")
     {
-        Description = $"The HTTP address of the node, as HOST:PORT or a URL. Repeat it for more silos of the node: the first one that answers is used. Set the environment variable BLOOM_TOKEN if the node has a token. [default: ${NodeAddress.Variable} or {NodeAddress.Default}]";
+        Description = "The HTTP address of the node, as HOST:PORT or a URL. "
+            + "Repeat it for more silos of the node: the first one that answers is used. "
+            + "Set the environment variable BLOOM_TOKEN if the node has a token, and BLOOM_GENESIS to accept only one network. "
+            + $"[default: ${NodeAddress.Variable} or {NodeAddress.Default}]";
         HelpName = "ADDRESS";
         Recursive = true;
         CustomParser = Parse;

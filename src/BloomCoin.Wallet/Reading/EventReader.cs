@@ -47,7 +47,7 @@ internal sealed class EventReader<T>(NodeReader reader, string route, JsonTypeIn
                 {
                     if (!await messages.MoveNextAsync()) break;
                 }
-                catch (NodeException lost) when (hasBegun && !lost.IsRefusal)
+                catch (NodeException lost) when (hasBegun && !lost.IsRefusal && !lost.IsOtherNetwork)
                 {
                     failure = lost;
                     break;

@@ -10,7 +10,7 @@ namespace BloomCoin.Wallet.Reading;
 
 /// <summary>
 /// Sends every request of this package and of bloom: applies the time limits, follows redirects, repeats after 429 and 503, and checks
-/// the type of the answer. Every failure is a <see cref="NodeException"/>.
+/// the type and the network of the answer. Every failure is a <see cref="NodeException"/>.
 /// </summary>
 /// <param name="Http">The connections, which all copies of this record share.</param>
 /// <param name="Node">The address of the node, with a slash at its end.</param>
@@ -33,6 +33,8 @@ internal sealed record NodeReader(HttpClient Http, Uri Node, TimeProvider Time)
     /// <summary>The most bytes of JSON, with room for a page of the longest transactions, and of an error.</summary>
     private const int MaxJson = 256 << 20, MaxProblem = 1 << 20;
 
+    private static readonly NodeRequest AskNetwork = new("network", AnswerType.Json);
+
     private readonly Redirects _redirects = new(Node);
 
     /// <summary>The clock for time limits. A program's own clock may stand still or skip pauses, so only tests replace this one.</summary>
@@ -46,6 +48,9 @@ internal sealed record NodeReader(HttpClient Http, Uri Node, TimeProvider Time)
     public bool WaitsIfUnavailable { get; init; } = true;
 
     public NodeLag Lag { get; } = new();
+
+    /// <summary>All copies of this record share it.</summary>
+    public NetworkPin Network { get; init; } = new(Node, expected: null);
 
     /// <remarks>Not public, so that the text of the record lacks it.</remarks>
     internal AuthenticationHeaderValue? Token { get; init; }
@@ -73,7 +78,9 @@ internal sealed record NodeReader(HttpClient Http, Uri Node, TimeProvider Time)
         try
         {
             using var document = await JsonDocument.ParseAsync(body, default, limit.Token);
-            return AnswerJson.Read(document.RootElement, type);
+            var value = AnswerJson.Read(document.RootElement, type);
+            if (value is NetworkFacts network) Network.Check(body.Answer, network);
+            return value;
         }
         catch (JsonException failure)
         {
@@ -158,9 +165,19 @@ internal sealed record NodeReader(HttpClient Http, Uri Node, TimeProvider Time)
             ? request.Path[(ApiNames.Prefix.Length + 1)..]
             : request.Path;
         var asked = new Uri(new Uri(Node, ApiNames.Prefix), path);
+
+        // An older node of another network would carry a change out.
+        if (request.Method != HttpMethod.Get && Network.IsUnconfirmed) await CheckNetwork(isInDoubt: false, cancellation);
         var (answer, reached) = await Send(request, asked, cancellation);
         try
         {
+            Network.Check(answer);
+            if (!ReferenceEquals(request, AskNetwork) && Network.NeedsCheck(answer))
+            {
+                await CheckNetwork(isInDoubt: request.Method != HttpMethod.Get, cancellation);
+                Network.EndCheck();
+            }
+
             var detour = reached == asked ? "" : $"; {_redirects.Describe(asked, reached)}";
             var content = await answer.Content.ReadAsStreamAsync(cancellation);
             var body = new AnswerBody(this, answer, content, asked.AbsolutePath, request.Type, detour);
@@ -188,6 +205,22 @@ internal sealed record NodeReader(HttpClient Http, Uri Node, TimeProvider Time)
         }
     }
 
+    /// <summary>Asks which network the node is on. A failure must not pass for the answer to the caller's own request.</summary>
+    /// <param name="isInDoubt">Whether the caller's request may have changed something.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    private async Task CheckNetwork(bool isInDoubt, CancellationToken cancellation)
+    {
+        try
+        {
+            await using var body = await OpenOnce(AskNetwork, cancellation);
+            await Read(body, ApiJson.Default.NetworkFacts, cancellation);
+        }
+        catch (NodeException failure) when (!failure.IsOtherNetwork && (isInDoubt || failure.Status == HttpStatusCode.NotFound))
+        {
+            throw new NodeException($"{Node} does not say which network it is on: {failure.Message}", failure);
+        }
+    }
+
     /// <summary>Returns the first answer that is no redirect, and its address.</summary>
     private async Task<(HttpResponseMessage Answer, Uri Reached)> Send(NodeRequest request, Uri asked, CancellationToken cancellation)
     {
@@ -199,6 +232,7 @@ internal sealed record NodeReader(HttpClient Http, Uri Node, TimeProvider Time)
             {
                 using var message = new HttpRequestMessage(request.Method, target) { Content = request.Body?.Invoke() };
                 if (_redirects.MayHaveToken(target)) message.Headers.Authorization = Token;
+                if (Network.Digits is { } network) message.Headers.Add(NetworkPin.Header, network);
                 var answer = await Http.SendAsync(message, HttpCompletionOption.ResponseHeadersRead, limit.Token);
                 answer.RequestMessage = message;
 

@@ -1,0 +1,99 @@
+using System.Net;
+
+namespace BloomCoin.Wallet.Reading;
+
+/// <summary>The one network whose answers a reader accepts: the expected one, or else the first one that it meets. Thread-safe.</summary>
+/// <param name="node">The address of the node.</param>
+/// <param name="expected">The first digits of a genesis hash, in lower case; null to accept any network at first.</param>
+internal sealed class NetworkPin(Uri node, string? expected)
+{
+    public const string Header = "Bloom-Network";
+
+    /// <summary>What a setting must be.</summary>
+    public const string Form = "a genesis hash, or at least its first 8 hexadecimal digits";
+
+    private const string NameHeader = "Bloom-Network-Name";
+
+    private const int FewestDigits = 8, AllDigits = 64;
+
+    private Network? _met;
+
+    /// <summary>Why an older node was refused. From then on, any answer that names no network may be that node's.</summary>
+    private volatile string? _olderStranger;
+
+    private volatile bool _hasCheckedOlderNode;
+
+    public string? Expected => expected;
+
+    /// <summary>What a request names in <see cref="Header"/>; null while any network will do.</summary>
+    public string? Digits => Volatile.Read(ref _met)?.Genesis ?? expected;
+
+    /// <summary>Whether a network is expected, and no answer has shown it yet.</summary>
+    public bool IsUnconfirmed => expected is not null && Volatile.Read(ref _met) is null;
+
+    public static bool IsValid(string digits) => digits.Length is >= FewestDigits and <= AllDigits && digits.All(char.IsAsciiHexDigit);
+
+    /// <summary>Returns whether the network of an answer must be asked for, which is done once.</summary>
+    public bool NeedsCheck(HttpResponseMessage answer) => !_hasCheckedOlderNode && Digits is not null && IsOfOlderNode(answer);
+
+    /// <exception cref="NodeException">The answer is from another network, or may be.</exception>
+    public void Check(HttpResponseMessage answer)
+    {
+        if (Find(answer, Header) is { } genesis)
+        {
+            if (FindFault(new(genesis, Find(answer, NameHeader))) is { } fault) throw Refuse($"the node at {node} is {fault}");
+        }
+        else if (_olderStranger is { } stranger && IsOfOlderNode(answer))
+        {
+            throw Refuse($"this answer names no network, and an older node at {node} was {stranger}");
+        }
+    }
+
+    /// <summary>Checks the body of GET /network, in which older nodes name their network too.</summary>
+    /// <exception cref="NodeException">It names another network.</exception>
+    public void Check(HttpResponseMessage answer, NetworkFacts facts)
+    {
+        if (!IsOfOlderNode(answer)) return;
+        if (FindFault(new(facts.Genesis, facts.Name)) is { } fault)
+        {
+            _olderStranger = fault;
+            throw Refuse($"the node at {node} is {fault}");
+        }
+
+        EndCheck();
+    }
+
+    /// <summary>Records that the one check has passed, although a balancer may have given it to a newer node.</summary>
+    public void EndCheck() => _hasCheckedOlderNode = true;
+
+    /// <summary>Nodes before version 0.13.0 lack the header. So do a proxy's errors, but they say nothing about the chain.</summary>
+    private static bool IsOfOlderNode(HttpResponseMessage answer) => !answer.Headers.Contains(Header)
+        && (answer.IsSuccessStatusCode
+            || (answer.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.Conflict or HttpStatusCode.UnprocessableEntity
+                && answer.Content.Headers.ContentType?.MediaType == AnswerType.Problem));
+
+    private static NodeException Refuse(string why) => new(why) { Status = HttpStatusCode.MisdirectedRequest };
+
+    private static string? Find(HttpResponseMessage answer, string header) =>
+        answer.Headers.NonValidated.TryGetValues(header, out var values) ? values.ToString() : null;
+
+    /// <summary>Returns the end of a sentence that names both networks; null if this one is right. Keeps the first right one.</summary>
+    private string? FindFault(Network found)
+    {
+        if (found.Genesis == Volatile.Read(ref _met)?.Genesis) return null;
+        if (found.Genesis.Length != AllDigits || !found.Genesis.All(char.IsAsciiHexDigitLower))
+            throw new NodeException($"there is no BloomCoin node at {node}: the network of its answer is no genesis hash");
+        if (expected is not null && !found.Genesis.StartsWith(expected, StringComparison.Ordinal))
+            return $"on the network {found}, but {Volatile.Read(ref _met)?.ToString() ?? expected} is expected";
+        return Interlocked.CompareExchange(ref _met, found, null) is { } first && first.Genesis != found.Genesis
+            ? $"on the network {found}, but earlier answers came from {first}"
+            : null;
+    }
+
+    private sealed record Network(string Genesis, string? Name)
+    {
+        /// <summary>Leaves out a name that no network can have, because it would reach a terminal.</summary>
+        public override string ToString() =>
+            Name?.All(letter => char.IsAsciiLetterOrDigit(letter) || letter == '-') == true ? $"{Name} ({Genesis})" : Genesis;
+    }
+}
