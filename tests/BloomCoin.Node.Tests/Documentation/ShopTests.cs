@@ -59,6 +59,17 @@ public sealed class ShopTests(ShopNode network)
         Assert.True(survived.Min() > 20, $"four files, a journal's entry and their requests need more than {survived.Min() - 1} effects");
     }
 
+    [Theory, InlineData("Shop__Network"), InlineData("BLOOM_GENESIS")]
+    public async Task A_shop_that_expects_another_network_follows_no_payments_and_its_links_name_that_network(string variable)
+    {
+        await using var shop = new RunningShop(network) { Variables = [(variable, "0123456789")] };
+        await shop.Start();
+        await shop.Line("but 0123456789 is expected");
+        var page = (await shop.Ask(HttpMethod.Get, (await shop.Ask(HttpMethod.Post, "orders")).Location)).Page;
+        Assert.True(PaymentRequest.TryParse(WebUtility.HtmlDecode(page.Split("href=\"")[1].Split('"')[0]), out var request, out _));
+        Assert.Equal("01234567", request.Network);
+    }
+
     /// <summary>Pays 13 for a voucher of 10, and returns whether the shop has come as far as the effect after which it is killed.</summary>
     private async Task<bool> Buy(BloomWallet customer, int effect)
     {
@@ -101,6 +112,10 @@ public sealed class ShopTests(ShopNode network)
 
         public bool WasKilled { get; private set; }
 
+        public (string Name, string Value)[] Variables { get; init; } = [];
+
+        public Task<string> Line(string part) => _process!.Line(part);
+
         public string[] Files(string pattern) => Directory.GetFiles(Path.Combine(_folder.FullName, "orders"), pattern);
 
         /// <summary>Starts the shop, and returns its address.</summary>
@@ -112,7 +127,8 @@ public sealed class ShopTests(ShopNode network)
             string[] settings = ["--urls=http://127.0.0.1:0", $"--Shop:Node={Browser.At(network.Node)}"];
             string[] pausing = ["strace", "-D", "-f", "-e", $"trace={Effects}", "-e", $"inject={Effects}:signal=STOP"];
             _process = ChildProcess.Start(
-                "BloomCoin.Shop", settings, _folder.FullName, killAfter is null ? null : pausing, [("DOTNET_EnableDiagnostics", "0")]);
+                "BloomCoin.Shop", settings, _folder.FullName, killAfter is null ? null : pausing,
+                [("DOTNET_EnableDiagnostics", "0"), .. Variables]);
             if (killAfter is { } effect) _killing = Kill(_process, effect);
             await Eventually.True("the shop listens", () => _process.HasExited || _process.Says("Now listening"));
             if (_process.HasExited) await Revive();
