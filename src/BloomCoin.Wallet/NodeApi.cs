@@ -216,7 +216,8 @@ public sealed class NodeApi : IDisposable
     private void Expect(string? network, string setting)
     {
         if (network?.Trim() is not { Length: > 0 } digits) return;
-        if (!NetworkPin.IsValid(digits)) throw new ArgumentException($"{setting} is {digits}, but must be {NetworkPin.Form}");
+        if (!NetworkPin.IsValid(digits))
+            throw new ArgumentException($"{setting} is {digits}, but must be {NetworkPin.Form}", nameof(network));
         Reader = Reader with { Network = new(Address, digits.ToLowerInvariant()) };
     }
 }
