@@ -41,7 +41,7 @@ internal sealed class SilosClient(IGrainFactory grains, NodeCalls calls, TimePro
     {
         var silos = await calls.Retry(ListActive, cancellation);
         var views = await Task.WhenAll(silos.Select(silo => View(silo, cancellation)));
-        return [.. views.OrderBy(silo => silo.Name, StringComparer.Ordinal)];
+        return views.OrderBy(silo => silo.Name, StringComparer.Ordinal).ToArray();   // Orleans cannot send what [.. views] makes
     }
 
     public async Task<IReadOnlyList<GatewayLoad>> ListGateways(CancellationToken cancellation = default) =>
