@@ -12,6 +12,8 @@ public sealed class BloomClientOptions
     /// <summary>The configuration section of <see cref="Tls"/>.</summary>
     public const string TlsSection = $"{Section}:{nameof(Tls)}";
 
+    internal const string NetworkKey = $"{Section}:{nameof(Network)}";
+
     /// <summary>The Orleans client ports of the node's silos. One is enough; with several, the client stays connected when one silo fails.</summary>
     /// <value>HOST:PORT each; by default <c>127.0.0.1:30000</c>.</value>
     public IList<string> Gateways { get; } = [];
@@ -22,6 +24,10 @@ public sealed class BloomClientOptions
     /// </summary>
     /// <value>An Npgsql connection string; none by default.</value>
     public string? ConnectionString { get; set; }
+
+    /// <summary>The network that the application expects. The client answers nothing while a gateway belongs to another one.</summary>
+    /// <value>The genesis hash, or at least its first 8 digits; none by default.</value>
+    public string? Network { get; set; }
 
     /// <summary>
     /// One of the node's tokens. It gives its right to all calls, also to those through <c>IGrainFactory</c>. Without a token, the client
@@ -43,6 +49,9 @@ public sealed class BloomClientOptions
 
     /// <summary>The client's certificate and the accepted CAs, for a node whose ports use TLS.</summary>
     public TlsFiles Tls { get; } = new();
+
+    /// <summary>What the configuration of each registration has named. A later registration overwrites these two settings.</summary>
+    internal List<(string? Network, string? ConnectionString)> Registrations { get; } = [];
 
     /// <summary>Describes for error messages where the client looks for the node.</summary>
     internal string Target => ConnectionString is null ? string.Join(", ", Addresses()) : $"the silos listed in {ClusterMembership.NameOf(ConnectionString)}";
@@ -85,6 +94,16 @@ internal sealed class BloomClientOptionsValidator : IValidateOptions<BloomClient
                 faults.Add($"{BloomClientOptions.Section}:ConnectionString is not a valid Npgsql connection string, such as Host=db;Database=bloomcoin;Username=bloom;Password=...: {fault}");
         }
 
+        // A name proves nothing, because two networks can have the same.
+        if (options.Network is { } network && !(network.Length is >= 8 and <= 64 && network.All(char.IsAsciiHexDigit)))
+        {
+            faults.Add($"{BloomClientOptions.NetworkKey} is \"{network}\"; it must be the genesis hash, or at least its first 8 digits, "
+                + "as bloom network show prints it");
+        }
+
+        if (FindSecondNetwork(options.Registrations) is { } both)
+            faults.Add($"the client is registered for {both}, but a host has only one client; use a host for each");
+
         // A number without a unit is parsed as days; the ranges reject it.
         Check(nameof(options.ConnectTimeout), options.ConnectTimeout, TimeSpan.FromMinutes(5));
         Check(nameof(options.ResponseTimeout), options.ResponseTimeout, TimeSpan.FromMinutes(10));
@@ -99,5 +118,16 @@ internal sealed class BloomClientOptionsValidator : IValidateOptions<BloomClient
                 faults.Add($"{BloomClientOptions.Section}:{key} is {value:c}; it must be from 00:00:01 to {most:c}");
             }
         }
+    }
+
+    private static string? FindSecondNetwork(List<(string? Network, string? ConnectionString)> registrations)
+    {
+        var networks = registrations.Select(one => one.Network).OfType<string>().ToList();
+        var longest = networks.MaxBy(network => network.Length);
+        if (networks.Find(network => !longest!.StartsWith(network, StringComparison.OrdinalIgnoreCase)) is { } other)
+            return $"the networks {longest} and {other}";
+        var databases = registrations.Select(one => one.ConnectionString).OfType<string>()
+            .Where(text => ClusterMembership.Fault(text) is null).Select(ClusterMembership.NameOf).Distinct(StringComparer.Ordinal).ToList();
+        return databases.Count > 1 ? string.Join(" and ", databases) : null;
     }
 }

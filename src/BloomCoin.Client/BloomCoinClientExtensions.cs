@@ -30,7 +30,7 @@ public static class BloomCoinClientExtensions
 
     /// <summary>
     /// Adds <see cref="IBloomClient"/>. The client connects when the host starts; the start fails with <see cref="NodeUnreachableException"/> if
-    /// no node answers within <see cref="BloomClientOptions.ConnectTimeout"/>.
+    /// no node answers within <see cref="BloomClientOptions.ConnectTimeout"/>, or if a gateway belongs to another network.
     /// </summary>
     /// <remarks>
     /// Call it after the application has added a silo or an Orleans client of its own. A client that leads to the node is shared: it gets
@@ -115,14 +115,16 @@ public static class BloomCoinClientExtensions
     {
         services.AddOrleansClient(client =>
         {
-            if (configuration[$"{BloomClientOptions.Section}:{nameof(BloomClientOptions.ConnectionString)}"] is null) client.Services.AddSingleton<IGatewayListProvider, NamedGateways>();
-            else ClusterMembership.Use(client);
+            ClusterMembership.AddGatewayList(client.Services);
             client.Services.AddSingleton<IClientConnectionRetryFilter, ConnectDeadline>();
             client.AddOutgoingGrainCallFilter<ClientToken>();
             client.Services.AddSingleton<ConnectDiagnostics>();
             client.Services.AddSingleton(_ => new OpenConnections(TimeProvider.System));
             client.Services.AddSingleton<IConfigureOptions<ClientConnectionOptions>, ClientTls>();
-            client.Services.AddSingleton<IConfigureOptions<ClientConnectionOptions>, ClientConnections>();
+            client.Services.AddSingleton<IPostConfigureOptions<ClientConnectionOptions>, ClientConnections>();
+            client.Services.AddSingleton<NetworkGuard>().AddSingleton<GatewaySurvey>()
+                .AddSingleton<IOutgoingGrainCallFilter>(ours => ours.GetRequiredService<GatewaySurvey>())
+                .AddSingleton<ILifecycleParticipant<IClusterClientLifecycle>>(ours => ours.GetRequiredService<GatewaySurvey>());
             client.Services.Configure<ClusterOptions>(cluster =>
             {
                 cluster.ClusterId = configuration[ClusterIdKey] ?? DefaultName;

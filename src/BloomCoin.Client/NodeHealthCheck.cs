@@ -9,8 +9,9 @@ namespace BloomCoin.Client;
 public static class NodeHealthCheck
 {
     /// <summary>
-    /// Adds the check "bloomcoin". It is unhealthy while the node or its database does not answer within three seconds, and degraded while
-    /// the node is not current. Use it for readiness: a restart of the application does not help the node.
+    /// Adds the check "bloomcoin". It is unhealthy while the node or its database does not answer within three seconds, or while a
+    /// gateway belongs to another network. It is degraded while the node is not current. Use it for readiness: a restart of the
+    /// application does not help the node.
     /// </summary>
     public static IHealthChecksBuilder AddBloomCoinNode(this IHealthChecksBuilder checks, params IEnumerable<string> tags) =>
         checks.AddCheck<Check>("bloomcoin", failureStatus: null, tags);
@@ -21,7 +22,7 @@ public static class NodeHealthCheck
 
         public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
         {
-            if (connection?.WhyUnconnected() is { } reason) return HealthCheckResult.Unhealthy(reason);
+            if (connection?.IsNeeded() == true && connection.WhyUnconnected() is { } reason) return HealthCheckResult.Unhealthy(reason);
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             limit.CancelAfter(TimeSpan.FromSeconds(Seconds));
             try

@@ -20,6 +20,7 @@ internal static class ClientSettings
         }
 
         section.Bind(options, binder => binder.ErrorOnUnknownConfiguration = true);
+        options.Registrations.Add((section[nameof(options.Network)], section[nameof(options.ConnectionString)]));
     }
 
     /// <summary>Returns whether the last source that names gateways does so by index.</summary>

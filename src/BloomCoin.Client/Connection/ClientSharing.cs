@@ -18,6 +18,9 @@ internal static class ClientSharing
         services.AddSingleton(log).AddSingleton<IConfigureOptions<LoggerFilterOptions>>(log)
             .AddSingleton<IOptionsChangeTokenSource<LoggerFilterOptions>>(log);
         services.AddSingleton<OwnClient>().AddSingleton<IOutgoingGrainCallFilter, SharedCalls>();
+        services.AddSingleton(host => new GatewaySurvey(host.GetRequiredService<OwnClient>().Ours.GetRequiredService<NetworkGuard>(), host))
+            .AddSingleton<ILifecycleParticipant<IClusterClientLifecycle>, SharedSurvey>()
+            .AddSingleton<IOutgoingGrainCallFilter, SharedSurvey>();
 
         // A client that finds the node by its own means keeps them. Options that code sets later replace ours.
         Lend<ClusterOptions>(services, (own, ours) => (own.ClusterId, own.ServiceId) = (ours.ClusterId, ours.ServiceId));
@@ -27,7 +30,9 @@ internal static class ClientSharing
             (ours.KeepAliveTimeSeconds, ours.KeepAliveIntervalSeconds, ours.KeepAliveRetryCount));
         Replace<IGatewayListProvider>(services, (ours, _) => Create<NamedGateways>(ours));
         Replace<IClientConnectionRetryFilter>(services, (ours, own) =>
-            new ConnectDeadline(ours.GetRequiredService<IOptions<BloomClientOptions>>(), ours.GetRequiredService<ConnectDiagnostics>())
+            new ConnectDeadline(
+                ours.GetRequiredService<IOptions<BloomClientOptions>>(), ours.GetRequiredService<ConnectDiagnostics>(),
+                ours.GetRequiredService<NetworkGuard>())
             {
                 Afterwards = own(),
             });
@@ -45,7 +50,7 @@ internal static class ClientSharing
         {
             if (!client.IsShared) return;
             Create<ClientTls>(client.Ours).Configure(own);
-            Create<ClientConnections>(client.Ours).Configure(own);
+            Create<ClientConnections>(client.Ours).PostConfigure(Options.DefaultName, own);
         });
         return services;
     }
@@ -80,6 +85,17 @@ internal static class ClientSharing
 
     private static T Read<T>(IServiceProvider services)
         where T : class => services.GetRequiredService<IOptions<T>>().Value;
+
+    private sealed class SharedSurvey(OwnClient client, GatewaySurvey survey)
+        : ILifecycleParticipant<IClusterClientLifecycle>, IOutgoingGrainCallFilter
+    {
+        public void Participate(IClusterClientLifecycle lifecycle)
+        {
+            if (client.IsShared) survey.Participate(lifecycle);
+        }
+
+        public Task Invoke(IOutgoingGrainCallContext context) => client.IsShared ? survey.Invoke(context) : context.Invoke();
+    }
 
     /// <summary>Adds the token, and holds back the values of the request context with which a call to the node would fail.</summary>
     private sealed class SharedCalls(OwnClient client, IOptions<BloomClientOptions> node, Serializer serializer) : IOutgoingGrainCallFilter

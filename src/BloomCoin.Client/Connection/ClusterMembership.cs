@@ -2,6 +2,8 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Npgsql;
 using Orleans.Configuration;
+using Orleans.Messaging;
+using Orleans.Runtime.Membership;
 
 namespace BloomCoin.Client.Connection;
 
@@ -14,13 +16,24 @@ internal static class ClusterMembership
     /// <summary>How often the table is read: the longest time until the client stops using a failed silo and finds a new one.</summary>
     private static readonly TimeSpan Refresh = TimeSpan.FromSeconds(10);
 
-    public static void Use(IClientBuilder client)
+    /// <summary>Adds the table, or the named gateways if there is no connection string. Code can set one after the registration.</summary>
+    public static void AddGatewayList(IServiceCollection services)
     {
-        client.Services.AddKeyedSingleton(Invariant, (provider, _) =>
-            Open(provider.GetRequiredService<IOptions<BloomClientOptions>>().Value.ConnectionString!));
-        client.UseAdoNetClustering(options => options.Configure<IServiceProvider>((membership, provider) =>
-            (membership.Invariant, membership.DataSource) = (Invariant, provider.GetRequiredKeyedService<NpgsqlDataSource>(Invariant))));
-        client.Services.Configure<GatewayOptions>(options => options.GatewayListRefreshPeriod = Refresh);
+        services.AddKeyedSingleton(Invariant, (provider, _) => Open(ConnectionStringOf(provider)!));
+        services.AddOptions<GatewayOptions>().Configure<IServiceProvider>((gateways, provider) =>
+        {
+            if (ConnectionStringOf(provider) is not null) gateways.GatewayListRefreshPeriod = Refresh;
+        });
+        services.AddSingleton<IGatewayListProvider>(provider => ConnectionStringOf(provider) is null
+            ? ActivatorUtilities.CreateInstance<NamedGateways>(provider)
+            : ActivatorUtilities.CreateInstance<AdoNetGatewayListProvider>(provider, Options.Create(new AdoNetClusteringClientOptions
+            {
+                Invariant = Invariant,
+                DataSource = provider.GetRequiredKeyedService<NpgsqlDataSource>(Invariant),
+            })));
+
+        static string? ConnectionStringOf(IServiceProvider provider) =>
+            provider.GetRequiredService<IOptions<BloomClientOptions>>().Value.ConnectionString;
     }
 
     /// <summary>Returns what is wrong with a connection string, without revealing its password; null if it is valid.</summary>

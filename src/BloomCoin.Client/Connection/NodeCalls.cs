@@ -2,8 +2,6 @@ using System.Collections.Concurrent;
 using System.IO.Pipelines;
 using System.Security.Cryptography;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.Extensions.Options;
-using Orleans.Configuration;
 using Orleans.Runtime.Messaging;
 using Polly;
 using Polly.Retry;
@@ -135,7 +133,10 @@ internal sealed class NodeCalls(ResiliencePipeline retries, OpenConnections gate
     }
 }
 
-/// <summary>Thrown when no node answers. The message is one line for the user and says where the client looked for the node.</summary>
+/// <summary>
+/// Thrown when no node answers, or when a gateway belongs to another network. The message is one line for the user and says where the
+/// client looked for the node.
+/// </summary>
 public sealed class NodeUnreachableException : Exception
 {
     public NodeUnreachableException()
@@ -241,12 +242,6 @@ internal sealed class OpenConnections(TimeProvider time)
             if (time.GetElapsedTime(transport.LastReceived) >= silence) connection.Abort(new ConnectionAbortedException($"silent for {silence.TotalSeconds:0.#} s"));
         }
     }
-}
-
-/// <summary>Tracks every connection of the Orleans client. The middleware runs after the TLS handshake, so failed handshakes are not tracked.</summary>
-internal sealed class ClientConnections(OpenConnections gateways) : IConfigureOptions<ClientConnectionOptions>
-{
-    public void Configure(ClientConnectionOptions options) => options.ConfigureConnection(connection => connection.Use(gateways.Watch));
 }
 
 /// <summary>Wraps a connection's transport and records when it last received data.</summary>

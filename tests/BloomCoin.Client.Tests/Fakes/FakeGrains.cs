@@ -8,6 +8,7 @@ using Orleans.Concurrency;
 namespace BloomCoin.Client.Tests.Fakes;
 
 /// <summary>The grains of a node. They return the data of the <see cref="FakeNode"/> in the silo's services.</summary>
+[GrainType("chain")]
 internal sealed class FakeChainGrain(FakeNode node) : Grain, IChainGrain
 {
     public Task<ChainTip> GetTip() => node.GetTip(CancellationToken.None);

@@ -2,6 +2,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Client.Tests.Fakes;
 using BloomCoin.Testing.Processes;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Time.Testing;
 
@@ -49,6 +50,15 @@ public sealed class OwnOrleansTests
         var own = await host.Services.GetRequiredService<IGrainFactory>().GetGrain<IChainGrain>(0).GetTip();
         Assert.Equal(await host.Services.GetRequiredService<IBloomClient>().Chain.GetTip(), own);
         await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task The_health_check_of_a_shared_client_asks_the_node()
+    {
+        await using var node = await TestSilo.Start(new FakeNode(LinkedBlocks.Build(5)));
+        await using var application = Application.Of(Registration.Shared, [node.ClientPort]);
+        await application.Start();
+        await Testing.Eventually.Passes(async () => Assert.Equal(HealthStatus.Healthy, (await application.CheckHealth()).Status));
     }
 
     [Theory, InlineData(true), InlineData(false)]
@@ -124,7 +134,9 @@ public sealed class OwnOrleansTests
         var starting = host.StartAsync();
         var chain = new FakeNode(LinkedBlocks.Build(5));
         await using var node = await TestSilo.Start(chain, clientPort: port, adjust: silo => silo.AddIncomingGrainCallFilter(call =>
-            call.Grain is IChainGrain && Interlocked.Increment(ref calls) == 1 ? throw new TimeoutException() : call.Invoke()));
+            call.MethodName is nameof(IChainGrain.GetTip) && Interlocked.Increment(ref calls) == 1
+                ? throw new TimeoutException()
+                : call.Invoke()));
         await starting.WaitAsync(Testing.Eventually.Limit);
 
         var tip = await host.Services.GetRequiredService<IBloomClient>().Chain.GetTip().WaitAsync(Testing.Eventually.Limit);
