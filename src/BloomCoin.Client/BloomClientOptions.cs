@@ -127,7 +127,8 @@ internal sealed class BloomClientOptionsValidator : IValidateOptions<BloomClient
         if (networks.Find(network => !longest!.StartsWith(network, StringComparison.OrdinalIgnoreCase)) is { } other)
             return $"the networks {longest} and {other}";
         var databases = registrations.Select(one => one.ConnectionString).OfType<string>()
-            .Where(text => ClusterMembership.Fault(text) is null).Select(ClusterMembership.NameOf).Distinct(StringComparer.Ordinal).ToList();
+            .Where(text => ClusterMembership.Fault(text) is null).Select(ClusterMembership.NameOf)
+            .Distinct(StringComparer.Ordinal).ToList();
         return databases.Count > 1 ? string.Join(" and ", databases) : null;
     }
 }
