@@ -25,7 +25,8 @@ public sealed class BloomClientOptions
     /// <value>An Npgsql connection string; none by default.</value>
     public string? ConnectionString { get; set; }
 
-    /// <summary>The network that the application expects. The client answers nothing while a gateway belongs to another one.</summary>
+    /// <summary>The network that the application expects.</summary>
+    /// <remarks>The client answers nothing while a gateway belongs to another one.</remarks>
     /// <value>The genesis hash, or at least its first 8 digits; none by default.</value>
     public string? Network { get; set; }
 
