@@ -71,6 +71,18 @@ public sealed class JobRehearsalTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_extension_that_needs_a_superuser_stops_neither_job()
+    {
+        await Sql("CREATE EXTENSION pg_stat_statements", $"{_maintenance};Database=shop;Pooling=false");
+        await Succeed("backup");
+
+        Assert.Contains("leaving out the extension pg_stat_statements", await Succeed("restore"));
+
+        await using var again = await ChainStorage.OpenPostgreSql(_database);
+        Assert.True((await again.Votes.ReadState()).IsRestored);
+    }
+
+    [Fact]
     public async Task A_restore_ends_the_silent_sessions_of_silos_and_no_others()
     {
         await Succeed("backup");

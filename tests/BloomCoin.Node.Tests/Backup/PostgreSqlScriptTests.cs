@@ -2,6 +2,7 @@ using System.Runtime.Versioning;
 using BloomCoin.Chain;
 using BloomCoin.Ledger.Blocks;
 using BloomCoin.Ledger.Storage;
+using BloomCoin.Node.Tests.Processes;
 using Npgsql;
 
 namespace BloomCoin.Node.Tests.Backup;
@@ -12,8 +13,17 @@ public sealed class PostgreSqlScriptTests(PostgreSqlServer server) : IDisposable
 {
     private const string Done = "restore: done; tip at height 0", Refusal = "connect to PostgreSQL itself";
 
+    /// <summary>Extensions that need a superuser. One has a schema, and like pg_cron a table and a sequence that pg_dump takes.</summary>
+    private const string Extensions = """
+        CREATE EXTENSION pg_stat_statements;
+        CREATE SCHEMA tools; COMMENT ON SCHEMA tools IS 'of the administrator'; CREATE EXTENSION pg_buffercache SCHEMA tools;
+        CREATE TABLE tools.job AS SELECT 1 AS id; ALTER EXTENSION pg_buffercache ADD TABLE tools.job;
+        CREATE SEQUENCE tools.ids; ALTER EXTENSION pg_buffercache ADD SEQUENCE tools.ids;
+        UPDATE pg_extension SET extconfig = ARRAY['tools.job', 'tools.ids']::regclass[], extcondition = '{"",""}'
+        WHERE extname = 'pg_buffercache'
+        """;
+
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("bloom-scripts-");
-    private readonly int _poolerPort = ReservedPorts.Take();
 
     private string Dump => Path.Combine(_folder.FullName, "bloomcoin.dump");
 
@@ -23,17 +33,17 @@ public sealed class PostgreSqlScriptTests(PostgreSqlServer server) : IDisposable
     {
         var (database, empty) = (await Plant(await server.CreateDatabase()), await server.CreateDatabase());
         Assert.Equal(0, (await BackupTests.Run("backup", database, Dump)).Code);
-        await using var pooler = await StartPooler(
+        await using var pooler = await PgBouncer.Start(
             database, "pool_mode = transaction", $"default_pool_size = {sessions}", $"server_round_robin = {(takesTurns ? 1 : 0)}");
-        await CountChangedSettings(Pooled(database), sessions);   // fills the pool
+        await CountChangedSettings(pooler.To(database), sessions);   // fills the pool
 
-        var backup = await BackupTests.Run("backup", Pooled(database), $"{Dump}.2");
-        var restore = await BackupTests.Run("restore", Pooled(empty), Dump);
+        var backup = await BackupTests.Run("backup", pooler.To(database), $"{Dump}.2");
+        var restore = await BackupTests.Run("restore", pooler.To(empty), Dump);
 
         Assert.All(
             [backup, restore], run => Assert.True(run.Code == 1 && run.Lines.EndsWith(Refusal, StringComparison.Ordinal), run.Lines));
         Assert.Empty(_folder.GetFiles("*.2*"));
-        Assert.Equal(0, await CountChangedSettings(Pooled(database), sessions));
+        Assert.Equal(0, await CountChangedSettings(pooler.To(database), sessions));
         Assert.Equal((0, Done), await BackupTests.Run("restore", empty, Dump));
     }
 
@@ -41,10 +51,10 @@ public sealed class PostgreSqlScriptTests(PostgreSqlServer server) : IDisposable
     public async Task Behind_a_pooler_of_sessions_both_work()
     {
         var database = await Plant(await server.CreateDatabase());
-        await using var pooler = await StartPooler(database, "pool_mode = session");
+        await using var pooler = await PgBouncer.Start(database, "pool_mode = session");
 
-        Assert.Equal(0, (await BackupTests.Run("backup", Pooled(database), Dump)).Code);
-        Assert.Equal((0, Done), await BackupTests.Run("restore", Pooled(await server.CreateDatabase()), Dump));
+        Assert.Equal(0, (await BackupTests.Run("backup", pooler.To(database), Dump)).Code);
+        Assert.Equal((0, Done), await BackupTests.Run("restore", pooler.To(await server.CreateDatabase()), Dump));
     }
 
     [Fact]
@@ -83,6 +93,48 @@ public sealed class PostgreSqlScriptTests(PostgreSqlServer server) : IDisposable
         Assert.True((await storage.Votes.ReadState()).IsRestored);
     }
 
+    [Theory, InlineData(false, false), InlineData(false, true), InlineData(true, false), InlineData(true, true)]
+    public async Task With_extensions_the_login_of_the_node_gets_its_database_back(bool bySuperuser, bool hasExtensions)
+    {
+        var (login, admin, adminOfEmpty) = ($"silo_{Guid.NewGuid():N}", await server.CreateDatabase(), await server.CreateDatabase());
+        var (database, empty) = ($"{admin};Username={login}", $"{adminOfEmpty};Username={login}");
+        await Sql.Run(admin, $"CREATE ROLE {login} LOGIN; {HandOver(admin)}; {HandOver(adminOfEmpty)}; {Extensions}");
+        await Sql.Run(await Plant(database), "CREATE EXTENSION citext; CREATE TABLE note AS SELECT 'Mine'::citext AS text");
+        if (hasExtensions) await Sql.Run(adminOfEmpty, Extensions);
+        else if (bySuperuser) await Sql.Run(admin, "DROP EXTENSION pg_buffercache");   // its own script would not make the added table
+
+        // A superuser's dump has all that earlier versions of the script have written.
+        foreach (var dumper in (string[])[database, admin])
+            Assert.True(await BackupTests.Run("backup", dumper, Dump) is (0, _), $"the backup with {dumper} fails");
+        var (code, lines) = await BackupTests.Run("restore", bySuperuser ? adminOfEmpty : empty, Dump);
+
+        Assert.True(code == 0, lines);
+        var isLeftOut = lines.Contains("leaving out the extension pg_stat_statements: ", StringComparison.Ordinal);
+        Assert.Equal(!bySuperuser && !hasExtensions, isLeftOut);
+        Assert.Equal(isLeftOut, await Sql.Run(empty, "SELECT to_regclass('pg_stat_statements') IS NULL"));
+        Assert.Equal(true, await Sql.Run(empty, "SELECT text = 'mINE' FROM note"));
+        var opening = new StorageOpening(null, null) { DoubtsRestored = true };
+        await using var storage = await ChainStorage.OpenPostgreSql(empty, opening, default);
+        Assert.True((await storage.Votes.ReadState()).IsRestored);
+        await storage.Chain.ProbeWrite();
+        await Sql.Run(empty, "ALTER TABLE tip ADD later integer; ALTER TABLE orleansquery ADD later integer");   // as a migration would
+
+        string HandOver(string own) => $"ALTER DATABASE {new NpgsqlConnectionStringBuilder(own).Database} OWNER TO {login}";
+    }
+
+    [Fact]
+    public async Task A_restore_brings_no_grants_and_needs_an_empty_database()
+    {
+        var (database, empty) = (await Plant(await server.CreateDatabase()), await server.CreateDatabase());
+        await Sql.Run(database, "GRANT SELECT ON orleansquery TO PUBLIC");
+        Assert.Equal(0, (await BackupTests.Run("backup", database, Dump)).Code);
+
+        Assert.Equal((0, Done), await BackupTests.Run("restore", empty, Dump));
+
+        Assert.Equal(false, await Sql.Run(empty, "SELECT has_table_privilege('public', 'orleansquery', 'SELECT')"));
+        Assert.Contains("tables already", (await BackupTests.Run("restore", empty, Dump)).Lines, StringComparison.Ordinal);
+    }
+
     public void Dispose() => _folder.Delete(recursive: true);
 
     private static async Task<string> Plant(string database)
@@ -105,27 +157,5 @@ public sealed class PostgreSqlScriptTests(PostgreSqlServer server) : IDisposable
         await using var commit = new NpgsqlCommand("COMMIT", connection);
         await commit.ExecuteNonQueryAsync();
         return changed;
-    }
-
-    private string Pooled(string database) =>
-        new NpgsqlConnectionStringBuilder(database) { Host = "127.0.0.1", Port = _poolerPort }.ToString();
-
-    private async Task<ChildProcess> StartPooler(string database, params string[] settings)
-    {
-        const string Program = "/usr/sbin/pgbouncer";
-        Needs.RequireTrait("PgBouncer");
-        if (!File.Exists(Program)) Assert.Skip(MissingTool.SkipReason("PgBouncer is not installed"));
-        var (real, file) = (new NpgsqlConnectionStringBuilder(database), Path.Combine(_folder.FullName, "pgbouncer.ini"));
-        await File.WriteAllLinesAsync(file,
-        [
-            "[databases]", $"* = host={real.Host} port={real.Port} user={real.Username}",
-            "[pgbouncer]", "listen_addr = 127.0.0.1", $"listen_port = {_poolerPort}", "unix_socket_dir =", "auth_type = any",
-            Environment.IsPrivilegedProcess ? "user = nobody" : "", .. settings,
-        ]);
-        var pooler = ChildProcess.StartCommand("pgbouncer", [Program, file]);
-        await Eventually.True("PgBouncer listens or ends", () =>
-            pooler.HasExited || pooler.Errors.Any(line => line.Contains("process up", StringComparison.Ordinal)));
-        Assert.False(pooler.HasExited, pooler.Everything);
-        return pooler;
     }
 }
