@@ -11,12 +11,13 @@ public enum ConditionKind
 
     /// <summary>The database does not answer.</summary>
     /// <remarks>Run <c>systemctl start postgresql</c>, or repair the network path to the database.</remarks>
-    // Tests: OutageTests.
+    // Tests: OutageTests, PoolerOutageTests.
     DatabaseUnavailable = 1,
 
-    /// <summary>The store cannot write blocks, because the disk is full or fails, or the server is a standby.</summary>
+    /// <summary>The store cannot write blocks. The message has the error, which can be of any kind.</summary>
     /// <remarks>
-    /// Free disk space (<c>df /var/lib/bloomcoin</c>), or point the host's name to the primary. The silos reconnect by themselves.
+    /// Remove the cause that the message names. If the disk is full, free space (<c>df /var/lib/bloomcoin</c>). If the server is a standby,
+    /// point the host's name to the primary.
     /// </remarks>
     // Tests: FullDiskTests.
     DatabaseReadOnly = 2,

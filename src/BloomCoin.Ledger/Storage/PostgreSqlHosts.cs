@@ -255,10 +255,10 @@ internal static class PostgreSqlFailure
     private const string NotPrepared = "26000", PreparedAlready = "42P05";
 
     /// <summary>
-    /// Error codes, or their first characters, with which a server refuses a connection or ends it: too many clients, a failed login, a missing database,
-    /// and 57P01 to 57P03 while it stops or starts.
+    /// Error codes, or their first characters, with which a server refuses a connection or ends it: too many clients, a failed login, a
+    /// missing database, 57P01 to 57P03 while it stops or starts, and the class of connection errors, with which PgBouncer reports outages.
     /// </summary>
-    private static readonly string[] Refusals = ["53300", "28", "3D000", "57P0"];
+    private static readonly string[] Refusals = ["53300", "28", "3D000", "57P0", "08"];
 
     /// <summary>Returns whether an exception is a failure of the database. Npgsql does not convert those of resolving a host's name.</summary>
     public static bool IsOne(Exception e) => e is NpgsqlException or SocketException or TimeoutException;
