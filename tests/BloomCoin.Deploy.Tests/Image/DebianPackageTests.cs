@@ -27,6 +27,8 @@ public sealed class DebianPackageTests(Published published) : IDisposable
         if (!Directory.Exists(debian)) Assert.Skip(MissingTool.SkipReason("the Debian system that ./dev test --all installs is missing"));
         await Install(debian!);
         Assert.Equal("enabled", await Run($"systemd-analyze verify {Unit} && systemctl is-enabled bloomcoin"));
+        Assert.Equal("1s 1000000", await Run(
+            $"SYSTEMD_LOG_LEVEL=debug systemd-analyze verify {Unit} 2>&1 | sed -n 's/.*LogRateLimit[A-Za-z]*: //p' | xargs"));
         var exposure = await Run($"systemd-analyze security --offline=true {Unit} | sed -n 's/.*exposure level.*: \\([0-9.]*\\).*/\\1/p'");
         Assert.InRange(double.Parse(exposure, CultureInfo.InvariantCulture), 0, 2.4);
         await Run("cd /; grep usr/bin/bloom /var/lib/dpkg/info/bloomcoin.md5sums | md5sum --check; test -f /usr/share/bloomcoin/Caddyfile");
