@@ -28,6 +28,48 @@ public sealed class FullDiskTests
         await Eventually.True("the node is ready again", async () => (await node.Health("ready")) == System.Net.HttpStatusCode.OK);
     }
 
+    [Fact, NeedsLinux("prlimit")]
+    public async Task A_line_of_the_log_that_was_cut_does_not_spoil_the_next_one()
+    {
+        using var store = NodeStore.Sqlite();
+        var log = Path.Combine(store.Directory, "node.log");
+        await using var node = await NodeProcess.Start(new NodeSettings(store)
+        {
+            Under = ["sh", "-c", "exec env --ignore-signal=XFSZ \"$@\" >>\"$0\"", log],
+            More = ["--Bloom:Logging:Json=true"],
+        });
+
+        // The log is far longer than the databases, so that only the log meets the limit.
+        const int Limit = 64 << 20;
+        await LimitFiles(node, $"{Limit}");
+        await using (var file = File.OpenWrite(log)) file.SetLength(Limit - 5);
+        await Bloom.Run(node, "ban", "192.0.2.1");
+        await Eventually.True("a line is lost", async () =>
+            (await node.Metrics()).Split('\n').Any(line => line.StartsWith("bloom_process_log_lost", StringComparison.Ordinal)
+                && line.Split("} ")[^1][0] != '0'));
+        await LimitFiles(node, "unlimited");
+        await Bloom.Run(node, "ban", "192.0.2.2");
+
+        await Eventually.True("the log goes on", () => new FileInfo(log).Length > Limit);
+        Assert.Equal((byte)'\n', (await File.ReadAllBytesAsync(log))[Limit]);
+    }
+
+    [Fact, NeedsLinux("prlimit")]
+    public async Task A_start_that_cannot_open_its_files_names_the_free_space()
+    {
+        using var store = NodeStore.Sqlite();
+        await (await HostedNode.Start(new NodeSettings(store))).DisposeAsync();
+
+        // .NET maps its code through a file unless this variable is set.
+        await using var node = NodeProcess.Launch(new NodeSettings(store)
+        {
+            Under = ["env", "--ignore-signal=XFSZ", "DOTNET_EnableWriteXorExecute=0", "prlimit", "--fsize=0"],
+        }, NodePorts.Free());
+
+        Assert.Equal(2, await node.Process.Exit());
+        Assert.Matches(@"disk I/O error.* \(its disk has \d+ MiB left\)", node.Process.Errors.Last());
+    }
+
     private static async Task LimitFiles(NodeProcess node, string bytes)
     {
         await using var command = ChildProcess.StartCommand(

@@ -199,7 +199,7 @@ public sealed class ChainStorage : IAsyncDisposable
         {
             await storage.DisposeAsync();
             if (e is SqliteException or ArgumentException or InvalidCastException or InvalidOperationException)   // such as a damaged row
-                throw new StorageException($"the data folder {directory} cannot be used: {e.Message}", e);
+                throw new StorageException($"the data folder {directory} cannot be used: {e.Message}{DescribeSpace(directory, e)}", e);
             throw;
         }
 
@@ -255,6 +255,20 @@ public sealed class ChainStorage : IAsyncDisposable
         }
 
         foreach (var line in TakeDiskErrors()) OnNotice?.Invoke(line);
+    }
+
+    /// <summary>Names the free space after an I/O error, which is all that SQLite reports if a full disk keeps it from opening.</summary>
+    private static string DescribeSpace(string directory, Exception failure)
+    {
+        if (failure is not SqliteException { SqliteErrorCode: SQLitePCL.raw.SQLITE_IOERR }) return "";
+        try
+        {
+            return $" (its disk has {DiskSpace.ReadFree(directory) >> 20} MiB left)";
+        }
+        catch (IOException)
+        {
+            return "";   // a failing disk may not tell
+        }
     }
 
     /// <summary>

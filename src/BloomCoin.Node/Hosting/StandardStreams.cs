@@ -15,6 +15,9 @@ internal static partial class StandardStreams
 
     private static bool _bypassesConsole;
 
+    /// <summary>Whether a stream ends within a line, as after a write to a full disk. Only the log's thread writes.</summary>
+    private static bool _isOutputCut, _isErrorCut;
+
     /// <summary>Makes later writes go to the process's own streams. A program that only hosts a node may have redirected Console.</summary>
     public static void BypassConsole() => _bypassesConsole = !OperatingSystem.IsWindows();
 
@@ -28,9 +31,11 @@ internal static partial class StandardStreams
         }
 
         var stream = new PollEntry { Descriptor = isError ? Error : Output, Wanted = Writable };
-        for (ReadOnlySpan<byte> rest = Console.OutputEncoding.GetBytes(text); !rest.IsEmpty;)
+        ref var isCut = ref isError ? ref _isErrorCut : ref _isOutputCut;
+        for (ReadOnlySpan<byte> rest = Console.OutputEncoding.GetBytes(isCut ? $"\n{text}" : text); !rest.IsEmpty;)
         {
             var (written, error) = ((int)Write(stream.Descriptor, rest, (nuint)rest.Length), Marshal.GetLastPInvokeError());
+            if (written > 0) isCut = rest[written - 1] != '\n';
             if (written >= 0) rest = rest[written..];
             else if (error == WouldBlock) _ = Poll(ref stream, 1, Forever);
             else if (error != Interrupted) throw new IOException(Marshal.GetPInvokeErrorMessage(error));
