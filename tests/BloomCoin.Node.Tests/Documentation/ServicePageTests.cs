@@ -11,7 +11,7 @@ using Npgsql;
 
 namespace BloomCoin.Node.Tests.Documentation;
 
-/// <summary>Runs the service of docs/service.md in two replicas.</summary>
+/// <summary>Runs the service of docs/service.md.</summary>
 [Trait("Needs", "Time"), Collection(SiloCluster.OneAtATime), Trait("Needs", "PostgreSQL"), Trait("Part", "Shipping")]
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 public sealed class ServicePageTests(PostgreSqlServer server, BuiltService service) : IClassFixture<BuiltService>, IDisposable
@@ -29,7 +29,7 @@ public sealed class ServicePageTests(PostgreSqlServer server, BuiltService servi
         using var account = PrivateKey.Generate();
         var (own, chain) = (await server.CreateDatabase(), await server.CreateDatabase());
         await using var database = NpgsqlDataSource.Create(own);
-        var payees = Enumerable.Range(1, Orders).Select(number => new Payee(account.Address, (ulong)number, $"order {number}")).ToList();
+        var payees = Enumerable.Range(1, Orders).Select(number => new Payee(account.Address, (ulong)number, $"order-{number}")).ToList();
         await Sql(BuiltService.Tables);
         await Order(payees[..(Orders / 2)]);
 
@@ -94,7 +94,7 @@ public sealed class ServicePageTests(PostgreSqlServer server, BuiltService servi
             More = [$"--Bloom:Gateway:Connect:0={network.Links.Single().Address}"],
         });
         using var account = PrivateKey.Generate();
-        var payees = Enumerable.Range(1, 2 * Half).Select(number => new Payee(account.Address, (ulong)number, $"order {number}")).ToList();
+        var payees = Enumerable.Range(1, 2 * Half).Select(number => new Payee(account.Address, (ulong)number, $"order-{number}")).ToList();
         await Sql.Run(pair.Primary, $"""
             CREATE ROLE shop LOGIN; CREATE SCHEMA AUTHORIZATION shop; GRANT CREATE ON SCHEMA public TO PUBLIC;
             CREATE ROLE shop_2 LOGIN IN ROLE shop; ALTER ROLE shop_2 SET role = shop;
@@ -150,8 +150,74 @@ public sealed class ServicePageTests(PostgreSqlServer server, BuiltService servi
         static async Task<long> Count(string database, string rows) => (long)(await Sql.Run(database, $"SELECT count(*) FROM {rows}"))!;
     }
 
+    [Fact]
+    public async Task After_a_restore_of_its_database_the_steps_of_the_manual_let_it_pay_each_order_once()
+    {
+        await using var scene = new RestoredJournal();
+        await scene.Start();
+        var own = await server.CreateDatabase();
+        await Sql.Run(own, $"{BuiltService.Tables} {Enter(1)}");
+        await RunUntilPaid(own);
+        await Sql.Run(own, Enter(2, 3));
+        await Eventually.True("the service's sessions have ended", async () => await Sql.Run(
+            own, "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND backend_type = 'client backend'") is 1L);
+        var restored = await server.CopyDatabase(own);
+
+        // The backup has the orders 2 and 3 as open, and lacks order 4. Order 3 reaches only a node that is cut off.
+        await Sql.Run(own, $"DELETE FROM outbox WHERE id = 'INV-3'; {Enter(4)}");
+        await RunUntilPaid(own);
+        var stranded = await scene.Strand(3);
+
+        Assert.Equal(["INV-1", "INV-2", "INV-4"], await scene.ReadStatement(stranded));
+        var (code, lines) = await scene.Settle(restored);
+        Assert.True(code == 0, lines);
+        await Sql.Run(restored, $"{Enter(4, 5)} ON CONFLICT DO NOTHING");
+        await RunUntilPaid(restored);
+
+        await scene.AssertPaidOnce(orders: 5);
+        Assert.Equal(scene.Order(4), JsonSerializer.Deserialize<Payee>(
+            (string)(await Sql.Run(restored, "SELECT payee::text FROM outbox WHERE id = 'INV-4'"))!));
+
+        string Enter(params int[] numbers) => Insert(numbers.Select(scene.Order));
+
+        async Task RunUntilPaid(string database)
+        {
+            await using var replica = StartAlone(scene, database);
+            await AwaitEmptyOutbox(replica, database);
+        }
+    }
+
+    [Fact, Trait("Needs", "PgBouncer")]
+    public async Task Behind_a_pooler_it_waits_while_its_database_is_down()
+    {
+        await using var scene = new RestoredJournal();
+        await scene.Start();
+        var own = await server.CreateDatabase();
+        await Sql.Run(own, $"{BuiltService.Tables} {Insert([scene.Order(1)])}");
+        await using var pooler = await PgBouncer.Start(own, PgBouncer.Impatient);
+        await using var replica = StartAlone(scene, $"{pooler.To(own)};No Reset On Close=true");
+        await AwaitEmptyOutbox(replica, own);
+
+        await pooler.SetServer(isUp: false);
+        await replica.Line("Waiting for the database: 08P01");
+        await Sql.Run(own, Insert([scene.Order(2)]));
+        await pooler.SetServer(isUp: true);
+
+        await AwaitEmptyOutbox(replica, own);
+    }
+
+    private static Task AwaitEmptyOutbox(ChildProcess replica, string database) => Eventually.True("all orders are paid", async () =>
+    {
+        Assert.False(replica.HasExited, replica.Everything);
+        return await Sql.Run(database, "SELECT count(*) FROM outbox WHERE txid IS NULL") is 0L;
+    });
+
     private static string Insert(IEnumerable<Payee> payees) => "INSERT INTO outbox (id, payee) VALUES "
         + string.Join(',', payees.Select(payee => $"('{payee.Reference}', '{JsonSerializer.Serialize(payee)}')"));
+
+    private ChildProcess StartAlone(RestoredJournal scene, string database) => service.Start(
+        "--urls=http://127.0.0.1:0", $"--Database={database}", $"--Key={scene.KeyPath}", $"--Account={scene.Account}",
+        $"--Bloom:Client:Gateways:0={scene.Node.Ports.ClientAddress}");
 
     private async Task<HttpStatusCode> Status(string url)
     {
