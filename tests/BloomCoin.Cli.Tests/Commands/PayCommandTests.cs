@@ -290,6 +290,11 @@ public sealed class PayCommandTests : IDisposable
     public async Task Ten_payments_can_be_made_from_one_coin_at_the_same_time()
     {
         _node.Own(_key.Address, 25 * Bloom);
+
+        // A payment that meets a conflict stays undecided until a block has its rival, which is so at its next submission.
+        _node.JudgeTransaction = transaction => _node.Submitted.Count(sent => sent.Id == transaction.Id) > 1
+            ? new(transaction.Id, SubmitOutcome.Invalid, 6, "its coin is spent") { RivalHeight = 9 }
+            : null;
         await Task.WhenAll(Enumerable.Range(0, 10).Select(async _ =>
         {
             using var app = new TestApp(_node);   // with a clock of its own, on which the others' pauses take no time

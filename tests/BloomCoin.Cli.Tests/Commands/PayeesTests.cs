@@ -84,13 +84,13 @@ public sealed class PayeesTests : IDisposable
         Assert.Equal((1, 1), (Payments, _node.Waiting.Count));
     }
 
-    [Fact]   // for example because the fee was too low
-    public async Task A_rejected_transaction_is_not_kept()
+    [Theory, InlineData(SubmitOutcome.Invalid, 3, false), InlineData(SubmitOutcome.FeeTooLow, 0, true)]
+    public async Task A_rejected_transaction_is_kept_unless_it_is_valid_nowhere(SubmitOutcome outcome, int rule, bool isKept)
     {
         _node.Own(_key.Address, 5 * Bloom);
-        _node.JudgeTransaction = transaction => new(transaction.Id, SubmitOutcome.FeeTooLow, 0, "it is 0");
+        _node.JudgeTransaction = transaction => new(transaction.Id, outcome, rule, "the test says so");
         Assert.Equal(1, await Pay("--yes", "--fee-rate", "0"));
-        Assert.False(File.Exists(Journal));
+        Assert.Equal(isKept, File.Exists(Journal));
         _node.JudgeTransaction = _ => null;
         Assert.Equal(0, await Pay("--yes"));
         Assert.Single(_node.Waiting);

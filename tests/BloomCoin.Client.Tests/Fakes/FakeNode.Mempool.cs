@@ -82,6 +82,9 @@ internal sealed partial class FakeNode
         Submitted.Add(transaction);
         if (Waiting.Exists(waiting => waiting.Id == transaction.Id)) return new(transaction.Id, SubmitOutcome.AlreadyHeld, 0, "");
         if (JudgeTransaction(transaction) is { } refusal) return refusal;
+        var height = _best.FindIndex(hash =>
+            Block.TryParse(_blocks[hash].Block, out var block, out _) && block.Transactions.Any(one => one.Id == transaction.Id));
+        if (height >= 0) return new(transaction.Id, SubmitOutcome.Confirmed, 0, "", Height: height);
         var spent = Waiting.SelectMany(waiting => waiting.Inputs).Select(input => input.Spends);
         if (spent.Intersect(transaction.Inputs.Select(input => input.Spends)).Any())
             return new(transaction.Id, SubmitOutcome.Conflict, 0, "input 0 is spent by another");
