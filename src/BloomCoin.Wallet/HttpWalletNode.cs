@@ -28,7 +28,8 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
         return (network.Name, network.Genesis);
     }
 
-    public Task<NetworkFacts> ReadNetwork(CancellationToken cancellation) => Get(_api, "network", ApiJson.Default.NetworkFacts, cancellation);
+    public Task<NetworkFacts> ReadNetwork(CancellationToken cancellation) =>
+        Get(_api, "network", ApiJson.Default.NetworkFacts, cancellation);
 
     public async Task<TimeSpan?> FindBlockTime(CancellationToken cancellation)
     {

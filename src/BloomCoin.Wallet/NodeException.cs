@@ -130,7 +130,7 @@ public sealed class NodeException : Exception
             HttpStatusCode.BadGateway or HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout => $"a proxy at {node} does not reach the node: {status} {answer.ReasonPhrase}",
             _ => $"there is no BloomCoin node at {node}: {path} is answered with {status} {answer.ReasonPhrase}",
         };
-        if (pause > NodeReader.LongestPause) message += $"; try again in {pause.Value.TotalMinutes:0} minutes";
+        if (pause > Backoff.LongestRetryAfter) message += $"; try again in {pause.Value.TotalMinutes:0} minutes";
         return new NodeException(problem is null ? message + detour : message)
         {
             Status = problem is null ? HttpStatusCode.BadGateway : answer.StatusCode,

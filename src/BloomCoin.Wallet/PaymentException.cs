@@ -37,7 +37,7 @@ public sealed class PaymentException : Exception
 /// <summary>The reasons why an order is not known to be paid.</summary>
 public enum PaymentFailure
 {
-    /// <summary>The payees that have no transaction are not paid: the money, the fee or the right is missing, or the order is invalid.</summary>
+    /// <summary>The payees that have no transaction are not paid: the order is invalid, or lacks money, fee or right.</summary>
     Refused = 0,
 
     /// <summary>The id has a payment with other payees, amounts or references, of another key, or on another network.</summary>

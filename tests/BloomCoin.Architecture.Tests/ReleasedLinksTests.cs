@@ -28,7 +28,7 @@ public sealed class ReleasedLinksTests
         { "docs/operations.md", "run-a-silo-as-a-service" },
     };
 
-    /// <summary>The anchors of the runbooks in deploy/prometheus/alerts.yml and in the alerts on Azure, from 0.2.0 to 0.11.0.</summary>
+    /// <summary>The anchors of the runbooks in deploy/prometheus/alerts.yml and in the alerts on Azure, from 0.2.0 to 0.12.0.</summary>
     private static readonly string[] Alerts =
     [
         "bloomcallsslow", "bloomdeepreorganisation", "bloomfilesnearlimit", "bloominternalerrors", "bloommanybans", "bloommanyviolations",
@@ -36,7 +36,7 @@ public sealed class ReleasedLinksTests
         "bloomnowriter", "bloomqueuedropping", "bloomqueuenearbound", "bloomsilodown", "bloomsilolost", "bloomsilonotready",
         "bloomsilosdisagree", "bloomstoreerrors", "bloomstoreslow", "bloomsyncstuck", "bloomtiptooold", "bloombandwidthnearlimit",
         "bloomcertificateends", "bloomdiskfillsup", "bloomdisknearlyfull", "bloomfinalityslow", "bloomsilorestarts", "bloomfailurerecurs",
-        "bloomnodessharejob",
+        "bloomnodessharejob", "bloomloglineslost",
     ];
 
     public static TheoryData<string> Runbooks => [.. Alerts];

@@ -134,10 +134,11 @@ public sealed class FaultyNetworkTests : IDisposable
             await PayAtCurrentNode(network, _key, new Payee(TestBlocks.Alice, Coin / 2));
             await Task.Delay(TimeSpan.FromSeconds(1), time);
             var judged = new HashSet<Chain.Hash256>();
-            (network.Balancer.Turn, network.OnSubmission) = (turn, transaction =>
+            network.Balancer.Turn = turn;
+            network.OnSubmission = transaction =>
             {
                 if (network.Balancer.Turn % 3 != 1) judged.Add(transaction.Id);   // a current node gets it
-            });
+            };
             var sent = (await wallet.Send("x", new WalletOrder(new Payee(TestBlocks.Bob, 1)), TimeSpan.Zero)).Parts[0].Transaction;
             await Task.Delay(TimeSpan.FromSeconds(1), time);
             Assert.Equal(judged.Contains(sent.Id), network.PaidTo(TestBlocks.Bob).Any());

@@ -11,7 +11,8 @@ internal static class Searches
 
     public static void Search(Action<Random, SimulatedTime> run, int seeds = 24)
     {
-        var failures = Enumerable.Range(FirstSeed, seeds).Select(seed => (Seed: seed, Failure: Record.Exception(() => run(new(seed), new()))))
+        var failures = Enumerable.Range(FirstSeed, seeds)
+            .Select(seed => (Seed: seed, Failure: Record.Exception(() => run(new(seed), new()))))
             .Where(one => one.Failure is not null)
             .Select(one => $"seed {one.Seed}: {one.Failure!.Message.ReplaceLineEndings(" ")}").ToList();
         Assert.True(failures.Count == 0, $"{failures.Count} of {seeds} seeds fail\n{string.Join('\n', failures)}");

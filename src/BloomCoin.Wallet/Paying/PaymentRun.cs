@@ -187,7 +187,8 @@ internal sealed class PaymentRun
     }
 
     /// <summary>After a conflict the pause is partly random, so that the payers do not meet again.</summary>
-    private TimeSpan NextPause(TimeSpan elapsed) => TimeSpan.FromTicks(Math.Clamp(elapsed.Ticks / 4, ShortestPause.Ticks, LongestPause.Ticks))
+    private TimeSpan NextPause(TimeSpan elapsed) =>
+        TimeSpan.FromTicks(Math.Clamp(elapsed.Ticks / 4, ShortestPause.Ticks, LongestPause.Ticks))
         * (_contested.Count > 0 ? RandomNumberGenerator.GetInt32(50, 101) / 100.0 : 1);
 
     private Payout Describe() => new([.. _record.Parts.Select(Describe)])

@@ -125,7 +125,8 @@ internal sealed class PaymentWatch(IWalletNode node, PaymentRecord record, OwnPa
         }
         catch (NodeException refused) when (refused.Rival is not null || refused.Outcome is not null || refused.IsForbidden)
         {
-            if (refused.Rival is { } rival && await IsProof(transaction, rival, cancellation)) return new(transaction, FateKind.Lost, rival);
+            if (refused.Rival is { } rival && await IsProof(transaction, rival, cancellation))
+                return new Fate(transaction, FateKind.Lost, rival);
             return refused.Rival is not null || refused.Outcome == NodeException.Conflict ? new Fate(transaction, FateKind.Displaced)
                 : new Fate(transaction, refused.IsInvalidEverywhere ? FateKind.Lost : FateKind.Refused) { Refusal = refused };
         }

@@ -13,6 +13,9 @@ internal sealed record Backoff(TimeSpan First, TimeSpan Longest)
     /// <summary>While a node lacks what another node has. That usually ends within milliseconds.</summary>
     public static readonly Backoff Lag = new(TimeSpan.FromMilliseconds(20), TimeSpan.FromSeconds(5));
 
+    /// <summary>The longest Retry-After that is awaited.</summary>
+    public static readonly TimeSpan LongestRetryAfter = TimeSpan.FromMinutes(5);
+
     /// <summary>Returns the pause after an attempt, counted from 1.</summary>
     public TimeSpan After(int attempt)
     {

@@ -68,7 +68,7 @@ internal sealed class EventReader<T>(NodeReader reader, string route, JsonTypeIn
             reader.Lag.Reason = failure.Message;
             if (failure.Message != told) reader.OnNote?.Invoke($"{failure.Message}; trying again");
             told = failure.Message;
-            await Task.Delay(pause < NodeReader.LongestPause ? pause : NodeReader.LongestPause, reader.Time, cancellation);
+            await Task.Delay(pause < Backoff.LongestRetryAfter ? pause : NodeReader.LongestPause, reader.Time, cancellation);
         }
     }
 

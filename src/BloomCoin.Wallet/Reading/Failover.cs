@@ -9,7 +9,7 @@ internal sealed class Failover
     /// <summary>How often a request is made in a row.</summary>
     private const int Attempts = 4;
 
-    /// <summary>Whether all attempts of a request have failed since the last good answer. More attempts would only add to the load.</summary>
+    /// <summary>Whether a request has failed in all attempts, and none has succeeded since. Attempts then only add load.</summary>
     private volatile bool _isOutage;
 
     private string? _told;
@@ -37,7 +37,8 @@ internal sealed class Failover
                     throw;
                 }
 
-                if (Interlocked.Exchange(ref _told, failure.Message) != failure.Message) node.OnNote?.Invoke($"{failure.Message}; trying again");
+                if (Interlocked.Exchange(ref _told, failure.Message) != failure.Message)
+                    node.OnNote?.Invoke($"{failure.Message}; trying again");
             }
         }
     }

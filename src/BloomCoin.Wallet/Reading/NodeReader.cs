@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Http.Json;
@@ -22,9 +21,6 @@ internal sealed record NodeReader(HttpClient Http, Uri Node, TimeProvider Time)
 
     /// <summary>How long a request is repeated. A silo restarts within seconds.</summary>
     public static readonly TimeSpan RepeatTimeout = TimeSpan.FromMinutes(1);
-
-    /// <summary>The longest Retry-After that is awaited.</summary>
-    public static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(5);
 
     private const string SymbolHeader = "Bloom-Symbol";
 
@@ -120,7 +116,7 @@ internal sealed record NodeReader(HttpClient Http, Uri Node, TimeProvider Time)
             {
                 return await send();
             }
-            catch (NodeException failure) when (FindPause(request, failure, attempt) is { } pause && pause <= LongestPause
+            catch (NodeException failure) when (FindPause(request, failure, attempt) is { } pause && pause <= Backoff.LongestRetryAfter
                 && attempt < MaxAttempts && IsInTime(Time.GetElapsedTime(begun), pause, failure))
             {
                 isInDoubt |= request.Method != HttpMethod.Get && !(failure.IsOverRate || failure.IsBusy || failure.IsRefusal);
@@ -331,25 +327,4 @@ internal sealed record NodeRequest(string Path, AnswerType Type)
 
     public static NodeRequest Submit(Chain.Transaction transaction) =>
         Submit("transactions", new SignedTransaction(Convert.ToHexStringLower(transaction.Bytes.Span)), ApiJson.Default.SignedTransaction);
-}
-
-/// <summary>What the node has last said about being current.</summary>
-internal sealed class NodeLag
-{
-    /// <summary>The header of a node that is not current.</summary>
-    public const string Header = "Bloom-Behind";
-
-    public int Blocks { get; private set; }
-
-    public string? Reason { get; set; }
-
-    public void Read(HttpResponseMessage answer)
-    {
-        var isBehind = answer.Headers.TryGetValues(Header, out var values);
-        if (!isBehind && !answer.IsSuccessStatusCode && answer.StatusCode != HttpStatusCode.NotFound) return;   // it may be from a proxy
-        Blocks = int.TryParse(values?.First(), CultureInfo.InvariantCulture, out var blocks) ? blocks : 0;
-        Reason = !isBehind ? null
-            : answer.Headers.TryGetValues("Bloom-Behind-Reason", out var reasons) ? reasons.First()
-            : FormattableString.Invariant($"the node is at least {blocks} blocks behind");
-    }
 }

@@ -16,7 +16,7 @@ internal static class AddressRoutes
     /// <summary>How often a page of outputs is read if a new block arrives each time.</summary>
     private const int MaxReads = 3;
 
-    /// <summary>Lets a wallet refuse an order before it signs. Afterwards, a refused submission would not prove that nobody is paid.</summary>
+    /// <summary>Lets a wallet refuse an order before it signs. A refused submission does not prove that nobody is paid.</summary>
     private const string MayPayHeader = "Bloom-May-Pay";
 
     public static void Map(IEndpointRouteBuilder api)

@@ -34,7 +34,7 @@ internal static class WalletBenchmark
         using var api = new NodeApi(node, Deployment.Token, TimeProvider.System);
         using var funding = new BloomWallet(api, network.Payers.Treasury, new MemoryJournal());
         var orders = Sizes.Limit(400, 2);
-        await Compare(programs: 1, coins: 200, Sizes.Limit(2 * OneKeyLoad.AtOnce, 1));   // compiles the code of the node and of both wallets
+        await Compare(programs: 1, coins: 200, Sizes.Limit(2 * OneKeyLoad.AtOnce, 1));   // compiles the node and both wallets
         Console.WriteLine($"| programs | coins | orders a second, of {orders} with {OneKeyLoad.AtOnce} at a time | baseline | ratio |");
         Console.WriteLine("|---|---|---|---|---|");
         foreach (var (programs, coins) in Sizes.Cases((1, 1), (1, 200), (1, Sizes.Coins(30_000)), (4, 1), (4, 200)))

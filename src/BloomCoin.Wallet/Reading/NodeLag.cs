@@ -1,0 +1,25 @@
+using System.Globalization;
+using System.Net;
+
+namespace BloomCoin.Wallet.Reading;
+
+/// <summary>What the node has last said about being current.</summary>
+internal sealed class NodeLag
+{
+    /// <summary>The header of a node that is not current.</summary>
+    public const string Header = "Bloom-Behind";
+
+    public int Blocks { get; private set; }
+
+    public string? Reason { get; set; }
+
+    public void Read(HttpResponseMessage answer)
+    {
+        var isBehind = answer.Headers.TryGetValues(Header, out var values);
+        if (!isBehind && !answer.IsSuccessStatusCode && answer.StatusCode != HttpStatusCode.NotFound) return;   // it may be from a proxy
+        Blocks = int.TryParse(values?.First(), CultureInfo.InvariantCulture, out var blocks) ? blocks : 0;
+        Reason = !isBehind ? null
+            : answer.Headers.TryGetValues("Bloom-Behind-Reason", out var reasons) ? reasons.First()
+            : FormattableString.Invariant($"the node is at least {blocks} blocks behind");
+    }
+}
