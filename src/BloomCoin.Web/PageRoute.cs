@@ -49,7 +49,7 @@ internal static class PageFile
     /// The attributes that name the network and the symbol of its coins, and say whether its payments can have receipts, and whether the
     /// devnet's key, which everybody has, owns coins.
     /// </summary>
-    private const string Network = "data-network=\"\" data-symbol=\"BLOOM\" data-votes=\"false\" data-gifts=\"false\"";
+    private const string Network = "data-network=\"\" data-symbol=\"BLOOM\" data-votes=\"false\" data-gifts=\"false\" data-genesis=\"\"";
 
     /// <summary>The link that would lead nowhere at the entrance.</summary>
     private const string DashboardLink = "<a class=\"expert\" href=\"dashboard/\">Dashboard</a>";
@@ -83,7 +83,7 @@ internal static class PageFile
         var network = context.RequestServices.GetRequiredService<ChainParameters>();
         var hasVotes = network.Definition?.HasVotes != true ? "false" : "true";
         var attributes = $"data-network=\"{WebUtility.HtmlEncode(network.Name)}\" data-symbol=\"{network.Symbol}\" "
-            + $"data-votes=\"{hasVotes}\" data-gifts=\"{(HasGifts(network) ? "true" : "false")}\"";
+            + $"data-votes=\"{hasVotes}\" data-gifts=\"{(HasGifts(network) ? "true" : "false")}\" data-genesis=\"{network.GenesisHash}\"";
         return Pages.GetOrAdd(new PageVariant(module, BaseOf(context), attributes, Entrance.Admitted(context)), Compose).Send(context);
     }
 

@@ -1,5 +1,5 @@
 // Reads JSON and files from the node's API, through proxies and links that can fail.
-import { root } from "./url.js";
+import { genesis, root } from "./url.js";
 
 /**
  * @typedef {object} Details
@@ -10,6 +10,8 @@ import { root } from "./url.js";
  * @property {number} [rule] The rule of the chain that a transaction breaks.
  * @property {boolean} [isOverload] Whether the node or a proxy has answered 429 or 503.
  * @property {boolean} [isUnread] Whether the answer says that the request was not carried out, and may be repeated.
+ * @property {boolean} [isSilent] Whether the page has given up waiting for the answer.
+ * @property {boolean} [isBehind] Whether the node says that it is not current.
  * @property {boolean} [isSettled] Whether the node would give the same answer to another attempt.
  *
  * @typedef {Error & Details} Failure Its message is a sentence for the user.
@@ -27,8 +29,11 @@ const Prefix = "api/v1/";
 /** In milliseconds. The node gives up a request after 10 s, and sends a heartbeat every 20 s on a stream. */
 export const LongestSilence = 30_000;
 
-/** How often to send a read that fails, and a request that meets a rate limit, which all phones in a Wi-Fi share. */
+/** How often to send a read that fails, and one that meets a node that hangs, or a rate limit, which all phones in a Wi-Fi share. */
 const Attempts = 3, AttemptsAtLimit = 8;
+
+/** How often to read what a node may have outdated. Behind a balancer, each read can reach another node. */
+const Reads = 4;
 
 /** The longest wait for a Retry-After, in seconds. */
 const LongestWait = 60;
@@ -52,7 +57,31 @@ export function useToken(token) {
 }
 
 /** @param {string} path A path below /api/v1, or the path of a next page as the API returns it. */
-export const get = path => call(path.startsWith("/") ? path.slice(1) : Prefix + path, decodeJson);
+export const get = (path, decode = decodeJson) => call(path.startsWith("/") ? path.slice(1) : Prefix + path, decode);
+
+/**
+ * Reads until a node that calls itself current gives a good answer, and returns only that one. Otherwise returns all, the newest first.
+ * Each gets the fields isBehind and mayPay from its headers.
+ * @param {string} path
+ * @param {(answer: any) => boolean} isGood A node may be behind and not know it yet.
+ * @returns {Promise<any[]>}
+ */
+export async function getCurrent(path, isGood) {
+  /** @type {any[]} */
+  const answers = [];
+  const decode = (/** @type {Body} */ body) => {
+    const value = decodeJson(body);
+    return value && { ...value, isBehind: body.headers.has("Bloom-Behind"), mayPay: body.headers.get("Bloom-May-Pay") !== "no" };
+  };
+  for (let read = 1; read <= Reads; read++) {
+    const isLast = read === Reads && answers.length === 0;
+    const answer = await get(path, decode).catch(failure => failure.isBehind && !isLast ? undefined : Promise.reject(failure));
+    if (answer && !answer.isBehind && isGood(answer)) return [answer];
+    if (answer) answers.push(answer);
+  }
+
+  return answers.sort((a, b) => a.isBehind - b.isBehind || (b.height ?? b.indexed_height) - (a.height ?? a.indexed_height));
+}
 
 /** @type {(path: string, body: unknown) => Promise<any>} */
 export const post = (path, body) =>
@@ -136,9 +165,10 @@ async function call(path, decode, change) {
       try {
         return await ask(path, decode, change);
       } catch (failure) {
-        // A change is repeated only if it was not carried out, so that a later refusal is true for all attempts.
-        const { status, isSettled, isOverload, isUnread, message } = /** @type {Failure} */ (failure);
-        if (isSettled || attempt >= (isUnread ? AttemptsAtLimit : change ? 1 : isOverload && !status ? AttemptsAtLimit : Attempts)) {
+        // A change is repeated only if it was not carried out.
+        const { status, isSettled, isOverload, isUnread, isSilent, message } = /** @type {Failure} */ (failure);
+        const isPatient = isUnread || (!change && (isSilent || (isOverload && !status)));
+        if (isSettled || attempt >= (isPatient ? AttemptsAtLimit : change ? 1 : Attempts)) {
           trouble = isSettled ? undefined : message;
           throw failure;
         }
@@ -162,10 +192,15 @@ async function call(path, decode, change) {
  * @param {RequestInit} [change]
  */
 async function ask(path, decode, change) {
-  const { answer: { ok, status, headers, redirected, url }, body } =
-    await receive(path, change).catch(() => Promise.reject(new Error("The node does not answer.")));
+  const { answer: { ok, status, headers, redirected, url }, body } = await receive(path, change);
+  const value = ok && status !== 206 ? decode(body) : undefined;
+  if (isForeign(headers, /** @type {{ genesis?: string } | undefined} */ (value)?.genesis)) {
+    throw Object.assign(
+      new Error("The node belongs to another network than this page. If the network was replaced, reload the page."),
+      { isUnread: status === 421 });
+  }
+
   if (ok) {
-    const value = status === 206 ? undefined : decode(body);
     if (value === undefined) throw new Error("The answer is incomplete, or not the node's. If you have to sign in, reload the page.");
     showLag(headers.get("Bloom-Behind-Reason"));
     return value;
@@ -173,9 +208,10 @@ async function ask(path, decode, change) {
 
   const after = headers.get("Retry-After") ?? "", now = Date.parse(headers.get("Date") ?? "") || Date.now();
   const seconds = /^\d+$/.test(after) ? Number(after) : (Date.parse(after) - now) / 1000;
-  if (seconds > 0) waits.set(path, pause(Math.min(seconds, LongestWait)).then(() => waits.delete(path)));
+  const isBehind = headers.has("Bloom-Behind");   // then the wait would also keep the page from the nodes that are current
+  if (seconds > 0 && (!isBehind || status === 429)) waits.set(path, pause(Math.min(seconds, LongestWait)).then(() => waits.delete(path)));
 
-  const { status: stated, detail, outcome, rival, rule, cause } = decodeJson(body) ?? {}, isBehind = headers.has("Bloom-Behind");
+  const { status: stated, detail, outcome, rival, rule, cause } = decodeJson(body) ?? {};
   const limits = { isOverload: status === 429 || status === 503, isUnread: status === 429 || cause === "busy" };
   const isFromNode = (stated === status && typeof detail === "string") || (status === 422 && outcome !== undefined);
   const isForOtherPath = redirected && !url.toLowerCase().includes(path.split("?")[0].toLowerCase());
@@ -184,7 +220,35 @@ async function ask(path, decode, change) {
   const isForOperators = status >= 500 && document.body.dataset.audience === "guests";
   const why = isForOperators ? "the node cannot answer right now" : detail || `the node answers with status ${status}`;
   throw Object.assign(new Error(`${why[0].toUpperCase()}${why.slice(1)}.`),
-    { status, outcome, rival, rule, cause, ...limits, isSettled: isBehind || (status < 500 && status !== 429) });
+    { status, outcome, rival, rule, cause, ...limits, isBehind, isSettled: isBehind || (status < 500 && status !== 429) });
+}
+
+/** Makes a node of another network refuse a request. */
+const ownNetwork = /** @type {Record<string, string>} */ (genesis ? { "Bloom-Network": genesis } : {});
+
+/**
+ * Returns whether an answer is from another network than the page.
+ * @param {Headers} headers
+ * @param {string} [named] The genesis hash in the body. Nodes before version 0.13.0 name it only there.
+ */
+const isForeign = (headers, named) => Boolean(genesis) && (headers.get("Bloom-Network") ?? named ?? genesis) !== genesis;
+
+/**
+ * Reads a stream of server-sent events until it ends. An EventSource could not tell from which network they are.
+ * @param {string} path Relative to the node's URL.
+ * @param {AbortSignal} signal
+ * @param {(kind: string | undefined, data: string) => void} handle
+ */
+export async function listen(path, signal, handle) {
+  const { ok, headers, body } =
+    await fetch(root + path, { headers: { Accept: "text/event-stream", ...ownNetwork }, cache: "no-store", signal });
+  if (!ok || !body || isForeign(headers)) return;
+  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
+  for (let rest = "", part; (part = (await reader.read()).value);) {
+    const events = (rest + part).split("\n\n");
+    rest = events.pop() ?? "";
+    for (const event of events) handle(/^event: ?(.*)/m.exec(event)?.[1], /^data: ?(.*)/m.exec(event)?.[1] ?? "");
+  }
 }
 
 /**
@@ -196,7 +260,7 @@ async function receive(path, change) {
   const silence = new AbortController(), watch = () => setTimeout(() => silence.abort(), LongestSilence), parts = [];
   let timer = watch();
   try {
-    const headers = { ...change?.headers, ...credentials };
+    const headers = { ...change?.headers, ...credentials, ...ownNetwork };
     const answer = await fetch(root + path, { ...change, headers, cache: "no-store", signal: silence.signal });
     const reader = answer.body?.getReader();
     for (let part; (part = (await reader?.read())?.value); timer = watch()) {
@@ -205,6 +269,8 @@ async function receive(path, change) {
     }
 
     return { answer, body: { headers: answer.headers, parts } };
+  } catch {
+    throw Object.assign(new Error("The node does not answer."), { isSilent: silence.signal.aborted });
   } finally {
     clearTimeout(timer);
   }

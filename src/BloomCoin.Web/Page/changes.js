@@ -1,6 +1,6 @@
 // Says when the balance or the history of the page's address has changed. It asks nothing while the node's stream works, and falls back to
 // a timer while it does not: behind a proxy that holds events back, when the node has no room for it, or after a silent loss of the Wi-Fi.
-import { LongestSilence, showLag } from "./api.js";
+import { listen, LongestSilence, showLag } from "./api.js";
 import { showStatus } from "./live.js";
 import { setClock } from "./values.js";
 
@@ -10,7 +10,7 @@ const Pause = 3000;
 /** @type {Set<() => void>} */
 const listeners = new Set();
 
-/** @type {EventSource | undefined} */
+/** @type {AbortController | undefined} */
 let stream;
 
 let isLive = false, heardAt = 0;
@@ -23,7 +23,7 @@ const notify = () => [...listeners].forEach(listener => listener());
  */
 export function watchAddress(address) {
   const connect = () => {
-    stream?.close();
+    stream?.abort();
     [isLive, heardAt] = [false, Date.now()];
     stream = document.hidden ? undefined : open(address);
   };
@@ -31,25 +31,28 @@ export function watchAddress(address) {
   connect();
   setInterval(() => {
     if (document.hidden) return;
-    if (stream?.readyState === EventSource.CLOSED || Date.now() - heardAt > LongestSilence) connect();
+    if (stream?.signal.aborted || Date.now() - heardAt > LongestSilence) connect();
     if (!isLive) notify();
   }, Pause * (1 + Math.random() / 3));   // so that the phones in a hall do not all ask in the same moment
 }
 
 /** @param {string} address */
 function open(address) {
-  const source = new EventSource(`live/${address}`);
-  source.addEventListener("alive", event => {
-    heardAt = Date.now();
-    showLag(event.data);
+  const source = new AbortController();
+  listen(`live/${address}`, source.signal, (kind, data) => {
+    if (kind === "alive") {
+      heardAt = Date.now();
+      showLag(data);
+    } else if (kind === "changed") {
+      [isLive, heardAt] = [true, Date.now()];
+      setClock(data);
+      showStatus("live", "live");
+      notify();
+    }
+  }).catch(() => undefined).then(() => {
+    source.abort();
+    if (stream === source) isLive = false;
   });
-  source.addEventListener("changed", event => {
-    [isLive, heardAt] = [true, Date.now()];
-    setClock(event.data);
-    showStatus("live", "live");
-    notify();
-  });
-  source.onerror = () => isLive = false;
   return source;
 }
 

@@ -5,7 +5,7 @@ import { make, replace, urlWith } from "./dom.js";
 import * as journal from "./journal.js";
 import { keySetup, passwordInput } from "./keySetup.js";
 import { NotPaid } from "./order.js";
-import { quote } from "./payment.js";
+import { quote, readFunds } from "./payment.js";
 import { receiving } from "./receiving.js";
 import { conditionsOf, isRefund, sumRefunds } from "./refunds.js";
 import { fault, largeAmount, party, quoted, receiptButton, sentence, ticket, verdict } from "./screen.js";
@@ -30,6 +30,7 @@ const Steps = {
   unreachable: ["unsure", "No answer yet", "It may be paid already. Do not pay again: this page keeps trying, also after a reload."],
   contested: ["unsure", "Not decided yet", "Another payment of your key uses the same coins. Do not pay again: this page sorts it out."],
   too_cheap: ["unsure", "Not decided yet", "The network wants a higher fee now, but another node may have the payment. Do not pay again."],
+  delayed: ["pending", "Paying…", "A node does not accept the payment yet. Do not pay again: this page keeps trying."],
   rejected: ["unsure", "Not decided yet", "This node does not accept the payment now, but another one may have it. Do not pay again."],
 };
 
@@ -217,7 +218,7 @@ export class Checkout {
       }
     };
     const refresh = async () => {
-      const [funds, conditions] = await Promise.all([get(`addresses/${key.address}/available`), conditionsOf(key.address, order)]);
+      const conditions = await conditionsOf(key.address, order), [funds] = await readFunds(key.address, order, conditions.required);
       const cost = quote(order, funds, key.address, conditions.required), obstacle = ownRequest ?? conditions.fault;
       amount = cost.amount;
       replace(top, [heading(largeAmount(amount)), ticket([

@@ -26,7 +26,7 @@ import { toHex } from "./bytes.js";
 const Orders = "orders";
 
 /** How long a node may be behind, in milliseconds. */
-const LongestLag = 60_000;
+export const LongestLag = 60_000;
 
 /** @returns {Promise<IDBDatabase>} */
 const open = () => new Promise((resolve, reject) => {
@@ -107,7 +107,7 @@ export async function listRecent(payer, network) {
 }
 
 /**
- * Forgets an order, unless the node has its transaction by now.
+ * Forgets an order, unless the node has its transaction by now. Only the payer may decide that, because it can still be paid.
  * @param {string} id
  */
 export const abandon = id => exclusively(async () => {

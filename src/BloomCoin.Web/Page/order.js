@@ -8,6 +8,7 @@ import { isFinal } from "./final.js";
  * @property {bigint} amount
  * @property {bigint} fee
  * @property {Signed[]} [others] Versions with other fees, newest first. All spend the same coins, so one at most becomes final.
+ * @property {Record<string, string>} [ancestors] The bytes of its ancestors that were not final, by txid. Nodes forget a lost one.
  *
  * @typedef {object} Block A block as the API describes it.
  * @property {number} height
@@ -17,9 +18,9 @@ import { isFinal } from "./final.js";
  * @typedef {Error & { status?: number, outcome?: string, rival?: Block, cause?: unknown, rule?: number }} Failure An answer that is not
  * 200, or no answer.
  *
- * @typedef {"sending" | "pending" | "contested" | "in_block" | "unreachable" | "too_cheap" | "rejected"} Progress
+ * @typedef {"sending" | "pending" | "contested" | "in_block" | "unreachable" | "too_cheap" | "delayed" | "rejected"} Progress
  *
- * @typedef {{ version: Signed, state: Progress | "final" | "lost", block?: Block, reason?: string }} Fate
+ * @typedef {{ state: Progress | "final" | "lost" | "invalid", block?: Block, reason?: string }} Fate
  *
  * @typedef {object} Entry The stored transaction of one order.
  * @property {() => Promise<Signed | undefined>} read
@@ -29,38 +30,38 @@ import { isFinal } from "./final.js";
  *
  * @typedef {object} Means
  * @property {Entry} entry
- * @property {() => Promise<Signed>} sign Signs the order with the coins that are available now.
+ * @property {(lost: Signed[]) => Promise<Signed>} sign Signs the order with today's coins. Gets its transactions that were lost.
  * @property {(cheap: Signed) => Promise<Signed | undefined>} raise Signs a version with the same coins and today's fee, if that is more.
  * @property {(hex: string) => Promise<unknown>} submit
- * @property {(hex: string) => Promise<Signed[]>} [parents] Returns the stored transactions whose outputs a transaction spends.
  * @property {(txid: string) => Promise<{ block?: Block, contested?: boolean }>} find
+ * @property {(hex: string) => string[]} parentsOf Returns the txids of the transactions whose outputs a transaction spends.
+ * @property {(txid: string) => Promise<string | undefined>} load Returns the bytes of such a transaction, if anybody still has them.
+ * @property {() => number} copies Returns how often to send a request, so that it also reaches other nodes than one that stays behind.
  * @property {() => Promise<void>} pause Waits until it is worth asking again.
  * @property {(progress: Progress, reason?: string) => void} report
  */
 
-/** How often to sign when other payments of the key keep taking its coins. */
-const MaxAttempts = 10;
+/** The most ancestors that are examined for one transaction, as many as mempools allow. */
+export const MaxAncestors = 25;
 
-/** How often to offer new bytes to nodes that lack an input. The pauses between them take about a minute. */
-const MaxOffers = 11;
+/** The states that one answer proves for ever. */
+const Proofs = ["final", "lost", "invalid"];
 
-/** The most ancestors that a node is given for one transaction, as many as mempools allow. */
-const MaxAncestors = 25;
-
-/** The states in which another version may be further, from the best to the worst. */
-const Missing = ["unreachable", "contested", "too_cheap", "rejected", "lost"];
+/** If nodes disagree, the first of these states counts. A node that is cut off accepts a fee that the others refuse. */
+const Ranks = [...Proofs, "too_cheap", "in_block", "contested", "pending", "rejected", "unreachable"];
 
 /** Says that the order is not paid, and that no transaction of it can ever become final. */
 export class NotPaid extends Error {}
-
-/** @type {(failure: Error) => Promise<never>} */
-const notPaid = failure => Promise.reject(new NotPaid(failure.message));
 
 /** @type {(signed: Signed) => Signed[]} */
 export const versionsOf = ({ hex, txid, amount, fee, others = [] }) => [{ hex, txid, amount, fee }, ...others];
 
 /** @type {(version: Signed, signed: Signed) => Signed} */
-const withOthers = (version, signed) => ({ ...version, others: versionsOf(signed).filter(({ txid }) => txid !== version.txid) });
+const withOthers = (version, signed) => ({
+  ...version,
+  others: versionsOf(signed).filter(({ txid }) => txid !== version.txid),
+  ancestors: { ...signed.ancestors, ...version.ancestors },
+});
 
 /**
  * Pays an order, or continues with its stored transaction. Returns when that is final, which may be never.
@@ -69,127 +70,137 @@ const withOthers = (version, signed) => ({ ...version, others: versionsOf(signed
  * @throws {NotPaid}
  */
 export async function pay(means) {
-  const { entry } = means;
-  while (true) {
-    const signed = await entry.exclusively(async () => await entry.read() ?? await begin(means));
-    const { version, block } = await follow(signed, means);
-    if (version && block) return { signed: withOthers(version, signed), block };
-    await entry.exclusively(async () => {
+  const { entry } = means, /** @type {Signed[]} */ lost = [], /** @type {Map<string, Fate>} */ proofs = new Map();
+
+  // Bytes that no node was offered need no look-up.
+  const unsent = new Set();
+  const store = async (/** @type {Signed} */ signed) => {
+    await entry.write(signed);
+    unsent.add(signed.txid);
+    return signed;
+  };
+  const giveUp = async (/** @type {string | undefined} */ reason) => {
+    await entry.remove();
+    throw new NotPaid(reason);
+  };
+  const signAnew = async () => {
+    means.report("sending");
+    return means.sign(lost).then(store).catch(failure => lost.length > 0 ? giveUp(failure.message) : notPaid(failure.message));
+  };
+
+  for (let signed = await entry.exclusively(async () => await entry.read() ?? await signAnew()); ;) {
+    const followed = signed, { version, state, block, reason } = await follow(followed, means, proofs, unsent);
+    if (block) return { signed: withOthers(version, followed), block };
+    signed = await entry.exclusively(async () => {
       const stored = await entry.read();
-      if (stored && stored.txid !== signed.txid) return;   // another tab was faster
-      await (version ? entry.write(withOthers(version, signed)) : entry.remove());
+      if (stored && stored.txid !== followed.txid) return stored;   // another tab was faster
+      if (state === "too_cheap") return stored ? store(withOthers(version, followed)) : notDecided();
+
+      // Without an entry, another tab has said that the order is not paid.
+      if (!stored || state === "invalid") return giveUp(reason);
+      lost.push(...versionsOf(followed));
+      return signAnew();
     });
   }
 }
 
-/**
- * Signs, stores and submits a transaction. No other tab can have read it meanwhile, so refusals prove that no node has it.
- * @param {Means} means
- * @returns {Promise<Signed>} The transaction, which some node may have.
- */
-async function begin(means) {
-  const { entry, sign, pause, report } = means;
-  for (let attempt = 1; ; attempt++) {
-    report("sending");
-    const signed = await sign().catch(notPaid);
-    await entry.write(signed).catch(notPaid);
-    let failure = await offer(signed.hex, means);
-    for (let offers = 1; failure && lacksInput(failure) && offers < MaxOffers; offers++) {
-      await pause();
-      failure = await offer(signed.hex, means);
-    }
+/** @type {(reason: string) => Promise<never>} */
+const notPaid = reason => Promise.reject(new NotPaid(reason));
 
-    if (!failure || !isRefusal(failure) || failure.rival) return signed;
-    await entry.remove();
-    const isRace = failure.outcome === "Conflict" || failure.outcome === "NotRelayed";
-    if (!isRace || attempt === MaxAttempts) throw new NotPaid(failure.message);
-    await pause();
-  }
-}
+const notDecided = () => Promise.reject(new Error("Another tab has stopped trying this payment."));
 
 /**
  * Follows all versions of a transaction, until something has to be stored.
  * @param {Signed} signed
  * @param {Means} means
- * @returns {Promise<{ version?: Signed, block?: Block }>} The final version with its block, a new version, or nothing if all are lost.
+ * @param {Map<string, Fate>} proofs What is proved about transactions, by txid.
+ * @param {Set<string>} unsent
+ * @returns {Promise<Fate & { version: Signed }>} The final version with its block, a dearer version, or why none can become final.
  */
-async function follow(signed, means) {
+async function follow(signed, means, proofs, unsent) {
   for (; ; await means.pause()) {
-    const { version, state, block, reason } = await askAll(signed, means);
-    if (state === "final") return { version, block };
-    if (state === "lost") return {};
-    const dearer = state === "too_cheap" && await means.raise(version).catch(() => undefined);   // the next round tries again
-    if (dearer) return { version: dearer };
-    means.report(state, reason);
+    const fates = [];
+    for (const version of versionsOf(signed)) {
+      const fate = await ask(version.txid, async () => version.hex, { means, proofs, unsent, ancestors: new Set() });
+      if (fate.state === "final") return { ...fate, version };
+      fates.push({ state: fate.state, reason: fate.reason, version });
+      if (isHeld(fate)) break;
+    }
+
+    const fate = fates.find(isHeld) ?? fates.find(({ state }) => !Proofs.includes(state));
+    if (!fate) return fates.find(({ state }) => state === "invalid") ?? fates[0];
+    const dearer = fate.state === "too_cheap" && await means.raise(fate.version).catch(() => undefined);   // the next round tries again
+    if (dearer) return { ...fate, version: dearer };
+    means.report(/** @type {Progress} */ (fate.state), fate.reason);
   }
 }
 
+/** @param {Fate} fate */
+const isHeld = ({ state }) => state === "pending" || state === "in_block";
+
 /**
- * Returns the fate of the version that the node has, or else the best one.
- * @param {Signed} signed
- * @param {Means} means
+ * Looks a transaction up, and submits it if a node lacks it. If a node lacks an input, does the same with the parents.
+ * @param {string} txid
+ * @param {() => Promise<string | undefined>} load Returns its bytes.
+ * @param {{ means: Means, proofs: Map<string, Fate>, unsent: Set<string>, ancestors: Set<string> }} round With those examined so far.
  * @returns {Promise<Fate>}
  */
-async function askAll(signed, means) {
-  const fates = [];
-  for (const version of versionsOf(signed)) {
-    const fate = await ask(version, means);
-    if (!Missing.includes(fate.state)) return fate;
-    fates.push(fate);
+async function ask(txid, load, round) {
+  const { means, proofs, unsent, ancestors } = round, /** @type {Fate[]} */ fates = [];
+  let isLacked = unsent.delete(txid), lacksParent = false;
+  const repeat = async (/** @type {() => Promise<Fate>} */ request) => {
+    for (let left = means.copies(); left > 0 && !proofs.has(txid); left--) {
+      const fate = await request();
+      if (Proofs.includes(fate.state)) proofs.set(txid, fate);
+      fates.push(fate);
+    }
+  };
+  const submit = (/** @type {string} */ hex) => repeat(() => means.submit(hex).then(() => ({ state: "pending" }), failure => {
+    lacksParent ||= lacksInput(failure);
+    return { state: stateAfter(failure), reason: failure.message };
+  }));
+
+  if (!isLacked) {
+    await repeat(() => means.find(txid).then(
+      ({ block, contested }) => ({ block, state: isFinal(block) ? "final" : block ? "in_block" : contested ? "contested" : "pending" }),
+      failure => {
+        isLacked ||= failure.status === 404;
+        return { state: "unreachable" };
+      }));
   }
 
-  return fates.sort((a, b) => Missing.indexOf(a.state) - Missing.indexOf(b.state))[0];
+  const hex = isLacked && !proofs.has(txid) && await load();
+  if (hex) await submit(hex);
+  let hasHelped = false;
+  for (const parent of hex && lacksParent ? means.parentsOf(hex) : []) {
+    if (proofs.has(txid) || ancestors.size === MaxAncestors) break;
+    if (!proofs.has(parent) && !ancestors.has(parent)) {
+      ancestors.add(parent);
+      hasHelped = isHeld(await ask(parent, () => means.load(parent), round)) || hasHelped;
+    }
+
+    const proof = proofs.get(parent);
+    if (proof?.state === "lost") proofs.set(txid, proof);
+  }
+
+  if (hex && hasHelped) await submit(hex);
+  return proofs.get(txid) ?? fates.sort((a, b) => Ranks.indexOf(a.state) - Ranks.indexOf(b.state))[0];
 }
 
 /**
- * Looks a transaction up, and submits it if the node does not have it.
- * @param {Signed} version
- * @param {Means} means
- * @returns {Promise<Fate>}
+ * Returns what a failed submission says. A browser or a proxy may have repeated it, and another node may have accepted the first attempt.
+ * So only a final rival, or a rule that depends on nothing but the bytes, proves that they are never paid.
+ * @param {Failure} failure
+ * @returns {Fate["state"]}
  */
-async function ask(version, means) {
-  const found = await means.find(version.txid).catch(failure => /** @type {Failure} */ (failure));
-  if (!(found instanceof Error)) {
-    const { block, contested } = found;
-    return { version, block, state: isFinal(block) ? "final" : block ? "in_block" : contested ? "contested" : "pending" };
-  }
-
-  const failure = found.status === 404 ? await offer(version.hex, means) : found;
-  const state = !failure ? "pending"
-    : isFinal(failure.rival) ? "lost"
-    : failure.rival || failure.outcome === "Conflict" ? "contested"
-    : failure.outcome === "FeeTooLow" ? "too_cheap"
-    : isRefusal(failure) ? "rejected" : "unreachable";
-  return { version, state, reason: failure?.message };
-}
-
-/**
- * Submits a transaction. A node that lacks an input may be a moment behind, so it gets the parents, and then the transaction again.
- * @param {string} hex
- * @param {Means} means
- * @returns {Promise<Failure | undefined>} The answer to the last submission of the transaction itself.
- */
-async function offer(hex, means, depth = 0) {
-  const failure = await failureOf(means.submit(hex));
-  const parents = failure && lacksInput(failure) && depth < MaxAncestors ? await means.parents?.(hex).catch(() => []) ?? [] : [];
-  for (const parent of parents) if (await offer(parent.hex, means, depth + 1)) return failure;
-  return parents.length > 0 ? failureOf(means.submit(hex)) : failure;
-}
+const stateAfter = ({ status = 0, outcome, rival, rule }) => isFinal(rival) ? "lost"
+  : outcome === "Invalid" && (rule === 1 || rule === 3) ? "invalid"
+  : rival || outcome === "Conflict" ? "contested"
+  : outcome === "FeeTooLow" ? "too_cheap"
+  : [400, 401, 403, 413, 422].includes(status) ? "rejected" : "unreachable";
 
 /**
  * Returns whether a node does not know a coin that another node has listed. Nodes before version 0.12.0 name only the rule.
  * @param {Failure} failure
  */
 export const lacksInput = ({ status, rival, cause, rule }) => status === 422 && !rival && (cause === "missing_input" || rule === 6);
-
-/**
- * Returns whether the node has judged a request and not carried it out. Any other status can come after it was, also from a proxy.
- * @param {Failure} failure
- */
-const isRefusal = ({ status = 0 }) => [400, 401, 403, 413, 422, 429].includes(status);
-
-/**
- * @param {Promise<unknown>} request
- * @returns {Promise<Failure | undefined>}
- */
-const failureOf = request => request.then(() => undefined, failure => failure);

@@ -1,6 +1,7 @@
 // Builds and signs payments as the bloom command does (spec/chain 4).
-import { get, post } from "./api.js";
+import { getCurrent, post } from "./api.js";
 import { fromHex, toHex } from "./bytes.js";
+import { LongestLag } from "./journal.js";
 import { lacksInput } from "./order.js";
 import { price, UnitsPerBloom } from "./values.js";
 
@@ -12,6 +13,9 @@ const MaxListed = 999;
 
 // How long to join coins, or to wait for a block that frees some, before a payment is given up, in milliseconds.
 const MaxWait = 60_000;
+
+// The attempts that may end later than that. A node that hangs can use up the time in one attempt.
+const LateAttempts = 3;
 
 // The fee rate of a network that names none, in units a byte.
 const DefaultRate = 1;
@@ -86,6 +90,7 @@ function plan({ outputs: paid, isAll }, { outputs, available, fee_rate: rate = D
 // or wait for a block, the fee is not known.
 export function quote(order, funds, from, required) {
   const { available, immature, waiting } = funds, amount = order.isAll ? BigInt(available) + BigInt(waiting) : sumOf(order.outputs);
+  if (funds.mayPay === false) return { amount, fee: 0n, fault: "Your token for this node has no right to pay." };
   if (order.isAll && waiting > 0) return { amount, fee: 0n };
   if (mostInputs(order.outputs) < 1)
     return { amount, fee: 0n, fault: "These are too many for one payment. Pay in parts, or with the command bloom pay --file." };
@@ -101,32 +106,56 @@ export function quote(order, funds, from, required) {
   return { amount, fee: 0n, isShort: true, fault: fault.filter(Boolean).join(" ") };
 }
 
+// Returns the funds of an address. A node may be behind, so a list is read again if it is too short for the order, or otherwise suspect.
+// Nothing shows that a list has all coins.
+export const readFunds = (address, order, required, isSuspect = () => false) => getCurrent(`addresses/${address}/available`,
+  funds => !order.isAll && !quote(order, funds, address, required).isShort && !isSuspect(funds));
+
 // Signs an order with the coins that are available now, and those that its conditions require. Joins small ones first, which needs no care:
-// that pays nobody else. Spends no coin of the key's recent transactions. Throws an error that says what is missing.
-export async function signOrder(key, order, pause, readConditions, recent = []) {
-  const isEarly = failure => ["Conflict", "NotRelayed"].includes(failure.outcome) || lacksInput(failure) || failure.isOverload;
-  const pauseIfEarly = failure => isEarly(failure) ? pause() : Promise.reject(failure);
+// that pays nobody else. Spends no coin of the key's recent transactions, and avoids a list that has all coins of a lost one. Throws an
+// error that says what is missing.
+export async function signOrder(key, order, pause, readConditions, recent = [], lost = []) {
+  const isEarly = failure => ["Conflict", "NotRelayed"].includes(failure.outcome) || lacksInput(failure);
+  const isRefused = failure => failure?.status < 500 && failure.status !== 429 && !isEarly(failure);
+  const isOutdated = ({ outputs }) =>
+    lost.some(({ hex }) => spentBy(fromHex(hex)).every(coin => outputs.some(({ output }) => output === coin)));
   let own = recent;
-  for (const end = Date.now() + MaxWait; Date.now() < end;) {
+  for (let late = 0, end = Date.now() + MaxWait; late < LateAttempts; late += Date.now() > end ? 1 : 0) {
     const { required, fault } = await readConditions();
     if (fault) throw new Error(fault);
-    const funds = await get(`addresses/${key.address}/available`), { payment, join } = plan(order, funds, key.address, required);
-    const mustWait = !required || (funds.waiting > 0 && (order.isAll || !payment));
 
-    // The node lacks a transaction if it offers one of its coins. One that it refuses for another reason may have a rival.
-    const chosen = new Set((payment ?? join)?.inputs.map(nameOf));
-    const lacked = own.find(hex => spentBy(fromHex(hex)).some(coin => chosen.has(coin)));
+    // A node lacks a transaction if it offers one of its coins.
+    const lackedIn = funds => {
+      const { payment, join } = plan(order, funds, key.address, required), chosen = new Set((payment ?? join)?.inputs.map(nameOf));
+      return own.find(({ hex }) => spentBy(fromHex(hex)).some(coin => chosen.has(coin)));
+    };
+    const lists = await readFunds(key.address, order, required, funds => isOutdated(funds) || lackedIn(funds));
+    const funds = lists.find(list => !isOutdated(list)) ?? lists[0], lacked = lackedIn(funds);
+    const { payment, join } = plan(order, funds, key.address, required);
+    const mustWait = !required || (funds.waiting > 0 && (order.isAll || !payment));
+    if (!funds.mayPay || (!payment && !join && !mustWait)) throw new Error(quote(order, funds, key.address, required).fault);
     if (lacked) {
-      const failure = await post("transactions", { hex: lacked }).then(() => undefined, failure => failure);
-      if (failure?.status === 422 && !isEarly(failure)) own = own.filter(hex => hex !== lacked);
-      else await pause();
-      continue;
+      // One that is refused for good, or for longer than a node lags, must not keep its other coins from later orders.
+      const failure = await post("transactions", { hex: lacked.hex }).then(() => undefined, failure => failure);
+      const isOld = Math.abs(Date.now() - lacked.signedAt) > LongestLag;
+      if (failure?.status === 422 && (isOld || !isEarly(failure))) {
+        own = own.filter(one => one !== lacked);
+        late = 0;
+        continue;
+      }
+    } else if (payment && !mustWait) {
+      if (isOutdated(funds)) await pause();   // it is probably lost too
+      return complete(payment, key);
+    } else if (join) {
+      const hex = await sign(join, key), failure = await post("transactions", { hex }).then(() => undefined, failure => failure);
+      if (isRefused(failure) && !failure.rival) throw failure;
+      if (!failure) {
+        own = [...own, { hex, signedAt: Date.now() }];
+        continue;
+      }
     }
 
-    if (payment && !mustWait) return complete(payment, key);
-    if (!join && !mustWait) throw new Error(quote(order, funds, key.address, required).fault);
-    const hex = join && await sign(join, key);
-    await (hex ? post("transactions", { hex }).then(() => own = [...own, hex], pauseIfEarly) : pause());
+    await pause();
   }
 
   throw new Error("Nothing was sent: your coins have waited a minute for the next block.");
@@ -135,9 +164,10 @@ export async function signOrder(key, order, pause, readConditions, recent = []) 
 // Signs an order again with the coins of a transaction whose fee is too low, and more if it needs them. Returns undefined if the network
 // asks for no more than that fee, or if the coins are not there.
 export async function raiseFee(key, order, cheap) {
-  const { outputs, fee_rate: rate = DefaultRate } = await get(`addresses/${key.address}/available`), bytes = fromHex(cheap.hex);
+  const bytes = fromHex(cheap.hex), isDearer = ({ fee_rate: rate = DefaultRate }) => cheap.fee < BigInt(rate) * BigInt(bytes.length);
+  const [funds] = await getCurrent(`addresses/${key.address}/available`, isDearer), { outputs, fee_rate: rate = DefaultRate } = funds;
   const spent = new Set(spentBy(bytes)), coins = outputs.map(coinOf), same = coins.filter(coin => spent.has(nameOf(coin)));
-  if (same.length < spent.size || cheap.fee >= BigInt(rate) * BigInt(bytes.length)) return undefined;
+  if (same.length < spent.size || !isDearer(funds)) return undefined;
   const payment = order.isAll ? sweep(same, order.outputs, rate) : choose(coins, order.outputs, key.address, rate, same);
   return payment && complete(payment, key);
 }
@@ -147,11 +177,17 @@ export async function sign(payment, key) {
   return toHex(write(payment, await key.sign(write(payment, []))));
 }
 
-const txidOf = async payment =>
-  toHex(new Uint8Array(await crypto.subtle.digest("SHA-256", await crypto.subtle.digest("SHA-256", write(payment, [])))));
+// Returns the txid of a signed transaction, which does not cover its signatures.
+export async function txidOf(bytes) {
+  const end = 8 + new DataView(bytes.buffer).getUint32(4, true) * InputLength;
+  const signed = bytes.filter((_, at) => at < 8 || at >= end || (at - 8) % InputLength < InputLength - SignatureLength);
+  return toHex(new Uint8Array(await crypto.subtle.digest("SHA-256", await crypto.subtle.digest("SHA-256", signed))));
+}
 
-const complete = async (payment, key) =>
-  ({ hex: await sign(payment, key), txid: await txidOf(payment), amount: payment.amount, fee: payment.fee });
+async function complete(payment, key) {
+  const hex = await sign(payment, key);
+  return { hex, txid: await txidOf(fromHex(hex)), amount: payment.amount, fee: payment.fee };
+}
 
 // Returns the outputs that a signed transaction spends, as txid:index.
 export function spentBy(bytes) {

@@ -1,5 +1,5 @@
 // Keeps refunds within what was paid, also between devices that share a key and nothing else (spec/payments 4, Refunds).
-import { get } from "./api.js";
+import { getCurrent } from "./api.js";
 import { readHistory } from "./history.js";
 import { refundedOf, refundReference } from "./tally.js";
 import { price } from "./values.js";
@@ -17,14 +17,27 @@ export const isRefund = ({ payees }) => payees.length === 1 && /^Refund [0-9a-f]
  * each other conflict.
  * @param {string} payer
  * @param {Order} order
- * @returns {Promise<{ required?: Coin[], fault?: string }>} Neither of them while that coin cannot be spent.
+ * @returns {Promise<{ required?: Coin[], fault?: string }>} Neither of them while that coin cannot be spent, or the nodes disagree.
  */
 export async function conditionsOf(payer, order) {
   if (!isRefund(order)) return { required: [] };
 
-  // In this order: a refund that has spent an older coin is then in the history.
-  const coin = await findOldestCoin(payer), fault = await findFault(payer, order);
-  return { fault, required: coin && !coin.pending && !coin.immature ? [coin] : undefined };
+  // A refund that has spent an older coin must be in the history. So that must not be from an older chain than the coins.
+  const { coins, height } = await listCoins(payer), [{ amount, reference }] = order.payees;
+  const paymentIn = (/** @type {import("./tally.js").Row} */ row) =>
+    row.sent === 0 ? row.payments?.find(({ output }) => refundReference(output) === reference) : undefined;
+  const rows = await readHistory(payer, row => paymentIn(row) !== undefined, page => !page.isBehind && page.indexed_height >= height);
+  const row = rows.find(paymentIn), paid = row && paymentIn(row), txids = new Set(rows.map(({ txid }) => txid));
+
+  // A sealer that is cut off can reach the same height with a block of its own.
+  const isOtherChain = coins.some(coin => coin.height > (row?.height ?? Infinity) && !txids.has(coin.output.split(":")[0]));
+  if (rows.isOutdated || isOtherChain) return {};
+  if (!paid) return { fault: "This refunds a payment that your key has not received." };
+  const refunded = refundedOf(rows, paid.output);
+  if (order.isAll || refunded + amount > paid.amount || refunded !== (order.refundedBefore ?? refunded))
+    return { fault: `${price(refunded)} of this payment of ${price(paid.amount)} is refunded by now. Go back to see what is left.` };
+  const [oldest] = coins.sort((a, b) => a.height - b.height);
+  return { required: oldest && !oldest.pending && !oldest.immature ? [oldest] : undefined };
 }
 
 /**
@@ -39,29 +52,18 @@ export async function sumRefunds({ payer, order, txid }) {
 }
 
 /**
- * @param {string} payer
- * @param {Order} order
+ * Returns the coins of an address on the chain, and the highest tip at which some were listed.
+ * @param {string} address
  */
-async function findFault(payer, { payees: [{ amount, reference }], isAll, refundedBefore }) {
-  const paymentIn = (/** @type {import("./tally.js").Row} */ row) =>
-    row.sent === 0 ? row.payments?.find(({ output }) => refundReference(output) === reference) : undefined;
-  const rows = await readHistory(payer, row => paymentIn(row) !== undefined), paid = rows.map(paymentIn).find(Boolean);
-  if (!paid) return "This refunds a payment that your key has not received.";
-  const refunded = refundedOf(rows, paid.output), isDue = !isAll && refunded + amount <= paid.amount;
-  return isDue && refunded === (refundedBefore ?? refunded)
-    ? undefined
-    : `${price(refunded)} of this payment of ${price(paid.amount)} is refunded by now. Go back to see what is left.`;
-}
-
-/** @param {string} address */
-async function findOldestCoin(address) {
-  /** @type {Coin | undefined} */
-  let oldest;
+async function listCoins(address) {
+  /** @type {Coin[]} */
+  const coins = [];
+  let height = 0;
   for (let next = `addresses/${address}/unspent?limit=1000`; next;) {
-    const page = await get(next);
-    for (const coin of page.unspent) if (coin.amount > 0 && coin.height < (oldest?.height ?? Infinity)) oldest = coin;
-    next = page.next;
+    const [page] = await getCurrent(next, () => false);   // nothing in a list shows that it is old, so the newest of several counts
+    coins.push(...page.unspent.filter((/** @type {Coin} */ coin) => coin.amount > 0));
+    [height, next] = [Math.max(height, page.height), page.next];
   }
 
-  return oldest;
+  return { coins, height };
 }

@@ -3,6 +3,9 @@
 /** The name of the module that shows the page. The router has chosen it, whatever the spelling of the path. */
 export const { page } = document.documentElement.dataset;
 
+/** The genesis hash of the network whose node has delivered the page. The page takes no answer from any other. */
+export const { genesis } = document.documentElement.dataset;
+
 // A bookmark may have the token in its URL. The browser remembers it; but fetch refuses such URLs, and links and codes must not show it.
 const url = Object.assign(new URL(document.URL), { username: "", password: "" });
 

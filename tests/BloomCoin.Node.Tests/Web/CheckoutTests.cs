@@ -90,9 +90,9 @@ public sealed class CheckoutTests(ShopNode shop) : IDisposable
         await tab.Locator("#confirm").WaitForAsync();
 
         var unavailable = new RouteFulfillOptions { Status = 503, Body = """{"status": 503, "detail": "the standby is away"}""" };
-        await page.RouteAsync(WalletSteps.LookUps, route => route.FulfillAsync(unavailable));
         await page.RouteAsync(WalletSteps.Submissions, async route =>
         {
+            await page.RouteAsync(WalletSteps.LookUps, lookUp => lookUp.FulfillAsync(unavailable));
             await route.FetchAsync();
             await route.FulfillAsync(unavailable);
         });

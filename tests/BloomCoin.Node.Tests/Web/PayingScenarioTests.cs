@@ -26,7 +26,7 @@ public sealed class PayingScenarioTests
     /// Pays one order. At one request the page is "reloaded": that run never continues, and a new one has only the entry.
     /// </summary>
     private const string Play = """
-        async ([reloadAt, isSent]) => {
+        async ([reloadAt, isSent, copies]) => {
           const { pay, NotPaid } = await import("/order.js"), { get, post } = await import("/api.js");
           const never = new Promise(() => {});
           window.setTimeout = (run, delay) => delay < 10_000 && queueMicrotask(run);   // no pauses, and no limit of silence
@@ -50,6 +50,8 @@ public sealed class PayingScenarioTests
               raise: async () => undefined,
               submit: hex => post("transactions", { hex }),
               find: txid => get(`transactions/${txid}`),
+              parentsOf: () => [],
+              copies: () => copies,
               pause: async () => ++pauses < 12 || (end("undecided"), never),
               report: () => {},
             }).then(() => end("final"), failure => failure instanceof NotPaid ? end("refused") : fail(failure));
@@ -75,7 +77,7 @@ public sealed class PayingScenarioTests
             if (path.endsWith("network")) return json({ genesis: "9" });
             if (path.endsWith("available"))
               return json({ available: 1000, outputs: [{ output: known.has(coin) ? `${first.txid}:1` : coin, amount: 1000 }] });
-            if (!body) return json({ block: { height: 1 } });
+            if (!body) return isAtThirdNode && !known.has(coin) ? json({}, 404) : json({ block: { height: 1 } });
             const { hex } = JSON.parse(body), [spent] = spentBy(fromHex(hex));
             log.push(spent !== coin ? "child" : !first || hex === first.hex ? "parent" : "rival");
             if (spent !== coin && !isAtThirdNode) isAtThirdNode = known.delete(coin);
@@ -112,6 +114,7 @@ public sealed class PayingScenarioTests
 
         foreach (var name in PayingScenario.Names)
         {
+            await Run(name, reloadAt: 0, isSent: true, copies: 3);
             var requests = await Run(name, reloadAt: 0, isSent: true);
             for (var at = 1; at <= Math.Min(requests, 10); at++)
             {
@@ -120,13 +123,12 @@ public sealed class PayingScenarioTests
             }
         }
 
-        async Task<int> Run(string name, int reloadAt, bool isSent)
+        async Task<int> Run(string name, int reloadAt, bool isSent, int copies = 1)
         {
             scenario = new PayingScenario(name);
-            var run = await browser.Page.EvaluateAsync<JsonElement>(Play, new object[] { reloadAt, isSent });
+            var run = await browser.Page.EvaluateAsync<JsonElement>(Play, new object[] { reloadAt, isSent, copies });
             var (result, what) = (run.GetProperty("result").GetString(), $"{name}, reload at {reloadAt}, sent: {isSent}");
-            var expected = scenario.Result == "refused" && reloadAt > 0 ? "undecided" : scenario.Result;
-            Assert.Equal((what, "", expected), (what, string.Join("; ", scenario.Faults), result));
+            Assert.Equal((what, "", scenario.Result), (what, string.Join("; ", scenario.Faults), result));
             Assert.Equal((what, scenario.Transactions), (what, run.GetProperty("signed").GetInt32()));
             Assert.Equal((what, result == "final", result != "refused"),
                 (what, scenario.IsFinal, run.GetProperty("isStored").GetBoolean()));

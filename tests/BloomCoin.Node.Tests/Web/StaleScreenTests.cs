@@ -90,7 +90,11 @@ public sealed class StaleScreenTests(ShopNode shop) : IDisposable
     {
         await shop.Pay(new Payee(_guest.Address, 120 * Coin));
         await using var phone = await shop.OpenPhone(_guest, "/wallet");
-        await phone.Page.RouteAsync(WalletSteps.LookUps, route => route.AbortAsync());   // so the page does not learn that it is final
+        await phone.Page.RouteAsync(WalletSteps.Submissions, async route =>
+        {
+            await phone.Page.RouteAsync(WalletSteps.LookUps, lookUp => lookUp.AbortAsync());   // so the page never learns that it is final
+            await route.ContinueAsync();
+        });
         await phone.Order(_owner.Address, "all");
         await phone.Confirm("No answer yet");
         await shop.Pay(new Payee(_guest.Address, 75 * Coin));

@@ -60,9 +60,43 @@ public sealed class StoredOrderTests(ShopNode shop) : IDisposable
         await phone.Page.GotoAsync(Browser.At(shop.Node, Request).AbsoluteUri);
         await phone.Confirm();
 
-        await phone.Page.RouteAsync("**/api/v1/network", route => Change(route, network => network["genesis"] = new string('0', 64)));
+        await phone.Page.EvaluateAsync("""
+            async () => {
+              const journal = await import("/journal.js"), id = location.hash.split("=")[1];
+              await journal.write({ ...await journal.read(id), network: "0".repeat(64) });
+            }
+            """);
+        await phone.Leave();
         await phone.Page.GotoAsync(Browser.At(shop.Node, Request).AbsoluteUri);
         await Assertions.Expect(phone.Page.Locator("#confirm")).ToHaveTextAsync("Pay 2 SHOP");
+    }
+
+    [Fact]   // nodes before version 0.13.0 name their network only in this answer
+    public async Task A_page_signs_nothing_after_its_network_was_replaced()
+    {
+        await shop.Pay(new Payee(_guest.Address, 20 * Coin));
+        await using var phone = await shop.OpenPhone(_guest, Request);
+        await phone.Page.Locator("#confirm:enabled").WaitForAsync();
+        await phone.Page.RouteAsync("**/api/v1/network", route => Change(route, network => network["genesis"] = new string('0', 64)));
+        await phone.Confirm("Not paid");
+        await phone.Shows(".verdict", "another network");
+        Assert.Equal(20, await shop.BalanceOf(_guest.Address));
+    }
+
+    [Fact]
+    public async Task A_page_whose_token_may_not_pay_says_so_before_it_signs()
+    {
+        await shop.Pay(new Payee(_guest.Address, 20 * Coin));
+        await using var phone = await shop.OpenPhone(_guest, Request);
+        await phone.Page.Locator("#confirm:enabled").WaitForAsync();
+        await phone.Page.RouteAsync("**/api/v1/network", async route =>
+        {
+            await phone.Page.RouteAsync("**/available", async funds => await funds.FulfillAsync(
+                new() { Response = await funds.FetchAsync(), Headers = [new("Bloom-May-Pay", "no")] }));
+            await route.ContinueAsync();
+        });
+        await phone.Confirm("Not paid");
+        await phone.Shows(".verdict", "no right to pay");
     }
 
     [Theory, InlineData(false), InlineData(true)]   // another node may still have the first transaction

@@ -53,6 +53,34 @@ public sealed class TillTests(ShopNode shop) : IDisposable
     }
 
     [Fact]
+    public async Task A_till_takes_neither_the_stream_nor_the_history_of_another_network()
+    {
+        await using var proxy = await ReverseProxy.Start(Browser.At(shop.Node));
+        await using var till = await shop.OpenPhone(null, "/icon.svg");
+        var isHistoryForeign = false;
+        proxy.Intercept = (context, answer) =>
+        {
+            var path = context.Request.Path.Value!;
+            var isStream = path.StartsWith("/live/", StringComparison.Ordinal);
+            if (!isStream && !(isHistoryForeign && path.EndsWith("/history", StringComparison.Ordinal))) return null;
+            answer.Headers.Remove("Bloom-Network");
+            answer.Headers.Add("Bloom-Network", new string('0', 64));
+            return null;
+        };
+        await till.Page.GotoAsync($"{proxy.Address}till?address={_owner.Address}");
+        var request = await till.Charge("1", "");
+        await till.Shows("#status", "connected");   // and not "live"
+
+        isHistoryForeign = true;
+        await till.Shows("#trouble", "another network");
+        await shop.Pay(Part(request, 1));
+        await till.Shows("#status", "no connection");
+        await till.Says("Scan to pay");
+        isHistoryForeign = false;
+        await till.Says("Paid");
+    }
+
+    [Fact]
     public async Task Without_its_stream_a_till_says_paid_only_while_the_payment_is_final()
     {
         await using var till = await shop.OpenPhone(_owner, "/icon.svg");
