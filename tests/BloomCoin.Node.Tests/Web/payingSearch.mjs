@@ -1,0 +1,494 @@
+// @ts-nocheck
+// Runs the modules of the wallet page in browsers whose network, nodes and time are simulated.
+// node payingSearch.mjs FOLDER CASE FIRST_SEED RUNS prints each fault, and then the figures.
+import { Buffer } from "node:buffer";
+import { createHash } from "node:crypto";
+import { readFileSync } from "node:fs";
+import process from "node:process";
+import { setImmediate } from "node:timers/promises";
+
+const [folder, name, firstSeed, runs] = process.argv.slice(2);
+const Genesis = "9".repeat(64), Me = "a".repeat(64), Guest = "b".repeat(64), Coin = 1_000_000, Minute = 60_000;
+const sha256 = bytes => createHash("sha256").update(bytes).digest();
+const hashOf = text => sha256(String(text)).toString("hex");
+
+/** Each module becomes a function of the tab's globals, so that every tab has modules of its own. */
+const compiled = new Map();
+function load(file, globals, loaded) {
+  if (!compiled.has(file)) {
+    const text = readFileSync(`${folder}/${file}`, "utf8");
+    const names = [...text.matchAll(/^export (?:(?:const|class|function|async function) (\w+)|const \{([\w, ]+)\})/gm)];
+    const body = text.replace(/^export /gm, "")
+      .replace(/^import (?:\* as )?(.+) from "\.\/(.+)";/gm, (_, what, from) => `const ${what} = $load("${from}");`);
+    compiled.set(file, new Function("$load", ...Object.keys(globals), `${body}\nreturn { ${names.map(one => one[1] ?? one[2])} };`));
+  }
+
+  return loaded[file] ??= compiled.get(file)(other => load(other, globals, loaded), ...Object.values(globals));
+}
+
+function parse(hex) {
+  const bytes = Buffer.from(hex, "hex"), end = 8 + 100 * bytes.readUInt32LE(4), inputs = [], outputs = [];
+  for (let at = 8; at < end; at += 100) inputs.push(bytes.subarray(at, at + 36));
+  for (let at = end + 4; at < bytes.length - 4; at += 40)
+    outputs.push({ amount: Number(bytes.readBigUInt64LE(at)), address: bytes.toString("hex", at + 8, at + 40) });
+  const txid = sha256(sha256(Buffer.concat([bytes.subarray(0, 8), ...inputs, bytes.subarray(end)]))).toString("hex");
+  return { txid, bytes, outputs, inputs: inputs.map(one => `${one.toString("hex", 0, 32)}:${one.readUInt32LE(32)}`) };
+}
+
+const textOf = output => output?.amount === 0 ? Buffer.from(output.address, "hex").toString().replace(/\0+$/, "") : undefined;
+
+/** The transactions that one node knows: those of its blocks, and then the pending ones. */
+class Ledger {
+  txs = new Map();
+  spenders = new Map();
+
+  add(tx, height, final) {
+    this.txs.set(tx.txid, { ...tx, height, final });
+    for (const coin of tx.inputs) this.spenders.set(coin, tx.txid);
+  }
+
+  outputOf = coin => this.txs.get(coin.slice(0, 64))?.outputs[coin.slice(65)];
+
+  fits = tx => !this.txs.has(tx.txid) && tx.inputs.every(coin => this.outputOf(coin) && !this.spenders.has(coin));
+
+  coins = () => [...this.txs.values()].flatMap(({ txid, outputs, height }) => outputs
+    .flatMap(({ amount, address }, at) => address === Me && amount > 0 ? [{ output: `${txid}:${at}`, amount, height }] : []));
+}
+
+const blockOf = ({ height, final }) => height === undefined ? undefined : { height, confirmations: { final } };
+const problem = (status, more) => ({ status, body: { status, detail: "refused", ...more } });
+
+/** Its fault is "cut" (it may seal one block of its own), "full" (it stores nothing), "hung" or "foreign". */
+class Node {
+  blocks = [];
+  pool = [];
+  rate = 1;
+
+  get ledger() {
+    if (this.cached) return this.cached;
+    const ledger = new Ledger();
+    this.blocks.forEach((block, height) => block.forEach(tx => ledger.add(tx, height, height <= this.final)));
+    this.pool = this.pool.filter(tx => ledger.fits(tx) && (ledger.add(tx), true));
+    return this.cached = ledger;
+  }
+
+  change(fields) {
+    Object.assign(this, fields, { cached: undefined });
+  }
+
+  submit(tx) {
+    const { ledger } = this, refuse = more => problem(422, { outcome: "Invalid", ...more });
+    if (ledger.txs.has(tx.txid)) return { body: { txid: tx.txid } };
+    const rivals = tx.inputs.flatMap(coin => ledger.txs.get(ledger.spenders.get(coin)) ?? []), rival = rivals.map(blockOf).find(Boolean);
+    if (rival) return refuse({ rule: 6, rival });
+    if (!tx.inputs.every(ledger.outputOf)) return refuse({ rule: 6, cause: "missing_input" });
+    if (rivals.length > 0) return refuse({ outcome: "Conflict" });
+    const sum = outputs => outputs.reduce((total, { amount }) => total + amount, 0);
+    if (sum(tx.inputs.map(ledger.outputOf)) - sum(tx.outputs) < this.rate * tx.bytes.length) return refuse({ outcome: "FeeTooLow" });
+    if (this.fault === "full") return problem(503);
+    this.change({ pool: [...this.pool, tx] });
+    return { body: { txid: tx.txid } };
+  }
+
+  answer([kind, id, part], body) {
+    const { ledger } = this, height = this.blocks.length - 1, spenderOf = coin => ledger.txs.get(ledger.spenders.get(coin.output));
+    if (kind === "network") return { body: { genesis: this.genesis } };
+    if (body) return this.submit(parse(JSON.parse(body).hex));
+    if (kind === "transactions") {
+      const tx = ledger.txs.get(id);
+      return !tx ? problem(404) : part ? { bytes: tx.bytes } : { body: { block: blockOf(tx) } };
+    }
+
+    if (part === "available") {
+      const outputs = ledger.coins().filter(coin => !spenderOf(coin)).map(coin => ({ ...coin, pending: coin.height === undefined }));
+      const available = outputs.reduce((sum, coin) => sum + coin.amount, 0);
+      return { body: { height, outputs, available, immature: 0, waiting: 0, fee_rate: this.rate } };
+    }
+
+    if (part === "unspent") {
+      const coins = ledger.coins().filter(coin => coin.height !== undefined && spenderOf(coin)?.height === undefined);
+      return { body: { height, unspent: coins.map(coin => ({ ...coin, pending: spenderOf(coin) !== undefined })) } };
+    }
+
+    const transactions = [...ledger.txs.values()].reverse().map(({ txid, inputs, outputs, height, final }) => ({
+      txid, height, final, sent: inputs.length,
+      payments: outputs.map(({ amount }, at) => ({ output: `${txid}:${at}`, amount, reference: textOf(outputs[at + 1]) })),
+    }));
+    return { body: { indexed_height: height, transactions } };
+  }
+}
+
+class World {
+  now = 1e12;
+  events = [];
+  faults = [];
+  orders = [];
+  figures = { orders: 0, signed: 0, requests: 0, "not paid": 0, "longest ms": 0 };
+
+  /** The share of requests that meet a fault. */
+  trouble = 0;
+
+  /** The share of submissions that a browser or a proxy repeats, so that the page sees only the second answer. */
+  repeats = 0;
+  rate = 1;
+
+  constructor(seed) {
+    this.seed = sha256(String(seed)).readUInt32LE();
+  }
+
+  random = () => {
+    let t = this.seed = (this.seed + 0x6D2B79F5) | 0;
+    t = Math.imul(t ^ (t >>> 15), t | 1);
+    t ^= t + Math.imul(t ^ (t >>> 7), t | 61);
+    return ((t ^ (t >>> 14)) >>> 0) / 2 ** 32;
+  };
+
+  below = count => Math.floor(count * this.random());
+  pick = items => items[this.below(items.length)];
+  sleep = delay => new Promise(resume => this.after(delay, resume));
+
+  after(delay, run) {
+    const event = { at: this.now + delay, run };
+    this.events.splice(this.events.findLastIndex(other => other.at <= event.at) + 1, 0, event);
+    return event;
+  }
+
+  start(nodes, coins, isStrict = true) {
+    this.chain = [[{ txid: hashOf("genesis"), inputs: [], outputs: Array(coins).fill({ amount: Coin, address: Me }) }]];
+    this.nodes = Array.from({ length: nodes }, () => Object.assign(new Node(), { blocks: [...this.chain], final: 0, genesis: Genesis }));
+    let turn = this.below(nodes);
+    this.nextNode = () => isStrict ? this.nodes[turn++ % nodes] : this.pick(this.nodes);
+    this.tick();
+  }
+
+  /** Makes the newest block final, lets one node seal, and passes blocks and payments on, to each node after a delay of its own. */
+  tick() {
+    const final = this.chain.length - 1, live = this.nodes.filter(node => !node.fault), sealer = this.pick(live);
+    const follow = node => node.change({ blocks: [...this.chain], final, rate: this.rate });
+    if (sealer.pool.length > 0) {
+      follow(sealer);
+      if (sealer.ledger && sealer.pool.length > 0) this.chain.push(sealer.pool);
+    }
+
+    for (const node of live.filter(() => this.random() < 0.7)) {
+      if (node.blocks.at(-1) !== this.chain.at(-1) || node.final !== final || node.rate !== this.rate) follow(node);
+      const news = this.pick(live).pool.filter(tx => !node.pool.includes(tx));
+      if (news.length > 0) node.change({ pool: [...node.pool, ...news] });
+    }
+
+    for (const node of this.nodes.filter(node => node.fault === "cut" && node.maySeal && node.ledger && node.pool.length > 0))
+      node.change({ blocks: [...node.blocks, node.pool], ownBlock: node.pool, maySeal: false });
+    this.after(200, () => this.tick());
+  }
+
+  freeze(node, fault, isMarked = this.random() < 0.5) {
+    node.change({ fault, isMarked, maySeal: this.random() < 0.5 });
+    if (fault !== "foreign") return;
+
+    // There the key is rich, and every payment is final or has a final rival.
+    const genesis = "7".repeat(64), block = { height: 99, confirmations: { final: true } };
+    const rich = { height: 99, available: 99 * Coin, outputs: [{ output: `${genesis}:0`, amount: 99 * Coin }], block, genesis };
+    const answer = (_, body) => body ? problem(422, { outcome: "Invalid", rival: block }) : { body: rich };
+    node.change({ genesis, isMarked: false, answer });
+  }
+
+  thaw(node) {
+    if (!node.fault || node.fault === "foreign") return;
+    const pool = [...node.ownBlock ?? [], ...node.pool];
+    node.change({ fault: undefined, isMarked: false, ownBlock: undefined, pool, blocks: [...this.chain], final: this.chain.length - 2 });
+  }
+
+  /** Adds a final payment to the key, which the frozen nodes lack. */
+  receive(amount) {
+    const txid = hashOf(this.random());
+    this.chain.push([{ txid, inputs: [], outputs: [{ amount, address: Me }] }]);
+    return txid;
+  }
+
+  /** Delivers a request, also after its caller has given up. Returns no answer for one that is lost. */
+  async deliver(path, request) {
+    const happens = () => this.random() < this.trouble, travel = () => this.sleep(happens() ? this.below(40_000) : 2 + this.below(20));
+    this.figures.requests++;
+    if (happens()) return this.pick([undefined, { status: 502 }, { status: 429 }]);
+    if (happens()) this.deliver(path, request);
+    await travel();
+    const node = this.nextNode();
+    if (node.fault === "hung") return new Promise(() => {});
+    const isMisdirected = this.checksNetwork && (request.headers["Bloom-Network"] ?? node.genesis) !== node.genesis;
+    const answer = isMisdirected ? problem(421) : node.answer(path, request.body), headers = new Map([["Bloom-Network", node.genesis]]);
+    if (node.isMarked) headers.set("Bloom-Behind", "0");
+    if (answer.status === 503) headers.set("Retry-After", "2");
+    if (answer.bytes) headers.set("Content-Type", "application/octet-stream");
+    await travel();
+    if (happens() || (request.body && this.random() < this.repeats)) return this.deliver(path, request);
+    if (happens()) return undefined;
+    return { ...answer, headers };
+  }
+
+  async fetch(url, request) {
+    const aborted = new Promise(resume => request.signal.onabort = () => resume());
+    const answer = await Promise.race([aborted, this.deliver(url.split("api/v1/")[1].split("?")[0].split("/"), request)]);
+    if (!answer) throw new TypeError("the connection was cut");
+    const { status = 200, headers = new Map(), body, bytes = Buffer.from(JSON.stringify(body ?? "")) } = answer, parts = [bytes];
+    return { ok: status === 200, status, headers, url, body: { getReader: () => ({ read: async () => ({ value: parts.pop() }) }) } };
+  }
+
+  async runUntil(isDone, limit) {
+    for (const end = this.now + limit; await setImmediate(), !isDone() && this.now < end;) {
+      const { at, run } = this.events.shift();
+      this.now = at;
+      run?.();
+    }
+  }
+
+  wait = delay => this.runUntil(() => false, delay);
+
+  /** Waits until no open tab follows an order any more. */
+  async finish() {
+    const open = () => this.orders.filter(order => [...order.tabs].some(tab => !tab.isClosed));
+    await this.runUntil(() => open().length === 0, 60 * Minute);   // beside a node that hangs, each request can take half a minute
+    for (const { id } of open()) this.faults.push(`never ends: ${id}`);
+  }
+
+  order(browser, amount, reference, more) {
+    const address = reference ? Guest : hashOf(this.orders.length), payees = [{ address, amount, reference }];
+    const text = reference ? [{ address: Buffer.from(reference).toString("hex").padEnd(64, "0"), amount: 0 }] : [];
+    const id = `order${this.orders.length}`, order = { payees, outputs: [{ address, amount }, ...text], ...more };
+    const wanted = { id, payer: Me, order, amount: BigInt(amount) };
+    this.figures.orders++;
+    return this.orders[this.orders.push({ id, browser, wanted, tabs: new Set(), signed: new Map(), clicks: 0 }) - 1];
+  }
+
+  /** Pays an order without a disturbance from the user, and demands that it is paid. */
+  async mustPay(browser, amount, limit = Infinity) {
+    const order = this.order(browser, amount), start = this.now;
+    browser.open().pay(order);
+    await this.finish();
+    if (!order.isPaid) this.faults.push(`affordable, but not paid: ${order.id} ${order.reason}`);
+    else if (this.now - start > limit) this.faults.push(`slow: ${order.id} took ${this.now - start} ms`);
+    if (limit < Infinity) this.figures["longest ms"] = Math.max(this.figures["longest ms"], this.now - start);
+  }
+
+  /** Mends everything, lets all late requests arrive, and compares the chain with what the pages have said. */
+  async judge() {
+    this.nodes.forEach(node => this.thaw(node));
+    await this.wait(Minute);
+    const chain = new Set(this.chain.flat().map(tx => tx.txid));
+    for (const { id, signed, isPaid, clicks, notPaidAt } of this.orders) {
+      const paid = [...signed].filter(([txid]) => chain.has(txid));
+      if (paid.length > 1) this.faults.push(`paid twice: ${id}`);
+      if (isPaid && paid.length === 0) this.faults.push(`called paid, but is not: ${id}`);
+      if (paid.some(([, at]) => notPaidAt !== undefined && (clicks === 1 || at < notPaidAt)))
+        this.faults.push(`called not paid, but pays: ${id}`);
+    }
+
+    const refunds = this.chain.flat().flatMap(tx => tx.outputs).filter(output => output.address === Guest);
+    if (refunds.length > 1) this.faults.push("refunded twice: one payment");
+  }
+}
+
+/** A device with the key. Its tabs share the journal and its lock. */
+class Browser {
+  stored = new Map();
+  lock = Promise.resolve();
+
+  constructor(world) {
+    this.world = world;
+  }
+
+  open = () => new Tab(this, this.world);
+}
+
+class Tab {
+  constructor(browser, world) {
+    const closed = new Promise(close => this.close = () => close(this.isClosed = true));
+    const later = (run, delay) => world.after(delay, () => this.isClosed || run());
+    const whileOpen = promise => promise.finally(() => this.isClosed && new Promise(() => {}));
+    const put = order => {
+      const { signed } = world.orders.find(({ id }) => id === order.id);
+      if (!signed.has(order.txid)) signed.set(order.txid, world.now), world.figures.signed++;
+      if (order.network !== Genesis) world.faults.push(`records another network: ${order.id}`);
+      browser.stored.set(order.id, structuredClone(order));
+    };
+    const transaction = () => {
+      const one = {}, step = work => argument => {
+        const request = {};
+        later(() => (request.result = work(argument), later(() => one.oncomplete(), 1)), 1);
+        return request;
+      };
+      const store = { get: id => browser.stored.get(id), getAll: () => [...browser.stored.values()], put };
+      store.delete = id => browser.stored.delete(id);
+      one.objectStore = () => Object.fromEntries(Object.entries(store).map(([name, work]) => [name, step(work)]));
+      return one;
+    };
+    const request = (_, work) => {
+      const result = whileOpen(browser.lock).then(work);
+      browser.lock = browser.lock.then(() => Promise.race([result.catch(() => {}), closed]));
+      return result;
+    };
+    const open = () => {
+      const opening = { result: { transaction, close() {} } };
+      queueMicrotask(() => opening.onsuccess());
+      return opening;
+    };
+    const globals = {
+      document: {
+        URL: "http://node/wallet", documentElement: { dataset: { genesis: Genesis, symbol: "SHOP" } }, body: { dataset: {} },
+        querySelector: () => ({ getAttribute: () => "./" }), getElementById: () => null,
+      },
+      location: { pathname: "/wallet" },
+      navigator: { locks: { request } },
+      indexedDB: { open },
+      fetch: (url, options) => whileOpen(world.fetch(url, options)),
+      setTimeout: later,
+      clearTimeout: event => event.run = undefined,
+      setInterval() {},
+      Date: { now: () => world.now, parse: Date.parse },
+      Math: Object.create(Math, { random: { value: world.random } }),
+      crypto: { getRandomValues: () => [world.below(2 ** 32)], subtle: { digest: async (_, bytes) => sha256(bytes) } },
+      Blob: class {
+        constructor(parts) {
+          this.bytes = Buffer.concat(parts.map(part => part.bytes ?? part));
+        }
+
+        arrayBuffer = async () => this.bytes;
+      },
+    };
+    const loaded = {};
+    const { send } = load("sending.js", globals, loaded), { NotPaid } = load("order.js", globals, loaded);
+    Object.assign(this, { world, send, NotPaid });
+  }
+
+  /** Pays as the checkout does. Without a click, only follows the stored order, as a page does after a reload. */
+  async pay(order, isClick = true) {
+    const signer = isClick ? { address: Me, sign: async () => new Uint8Array(64) } : undefined;
+    order.clicks += isClick ? 1 : 0;
+    order.tabs.add(this);
+    try {
+      await this.send(order.wanted, signer, () => {});
+      order.isPaid = true;
+    } catch (failure) {
+      if (failure instanceof this.NotPaid) [order.notPaidAt, order.reason] = [this.world.now, failure.message];
+      else if (!failure.message.includes("Another tab")) this.world.faults.push(`error: ${failure.stack}`);
+      this.world.figures["not paid"]++;
+    }
+
+    order.tabs.delete(this);
+  }
+}
+
+const cases = {
+  /** Two devices pay with one key and few coins, while everything fails that can. */
+  async chaos(world) {
+    world.start(2 + world.below(4), 1 + world.below(3), world.random() < 0.7);
+    const browsers = [new Browser(world), new Browser(world)], [, ...others] = world.nodes, sale = world.receive(1000);
+    [world.trouble, world.repeats] = [world.pick([0.02, 0.05, 0.1]), world.pick([0, 0.4])];
+    for (let step = 0; step < 24; step++) {
+      const old = world.pick(world.orders), isStored = old?.browser.stored.has(old.id), browser = world.pick(browsers);
+      const order = (...what) => browser.open().pay(world.order(browser, ...what));
+      world.pick([
+        () => order(1000), () => order(1000), () => order(1000), () => order(1000),
+        () => order(1000, `Refund ${sale.slice(0, 12)}:0`, { refundedBefore: 0 }),
+        () => isStored && old.browser.open().pay(old, false),
+        () => old?.browser.open().pay(old),
+        () => isStored && (old.tabs.forEach(tab => tab.close()), old.browser.open().pay(old)),
+        () => world.thaw(world.pick(others)),
+        () => (node => node.fault || world.freeze(node, world.pick(["cut", "cut", "full", "hung"])))(world.pick(others)),
+        () => world.random() < 0.2 && world.rate++,
+      ])();
+      await world.wait(world.pick([0, 10, 100, 500, 3000]));
+    }
+
+    await world.wait(world.below(Minute));
+    world.trouble = world.repeats = 0;
+    others.slice(1).forEach(node => world.thaw(node));
+
+    // A tab without the key cannot raise a fee, so the payer presses its button.
+    if (world.rate > 1) for (const order of world.orders.filter(({ tabs }) => tabs.size > 0)) order.browser.open().pay(order);
+    await world.finish();
+    await world.mustPay(browsers[0], 1000);
+  },
+
+  /** Two devices spend the same coin at the same time, at nodes that hear of each other late. Many submissions are repeated. */
+  async repeats(world) {
+    world.start(3, 1, false);
+    world.repeats = 0.5;
+    if (world.random() < 0.5) world.freeze(world.nodes[0], "cut");
+    const browsers = [new Browser(world), new Browser(world)];
+    for (let count = 0; count < 3; count++) {
+      for (const browser of browsers) browser.open().pay(world.order(browser, 1000));
+      await world.finish();
+    }
+  },
+
+  /** One of three nodes stays behind. It may have sealed a payment that is lost, or lack the money. */
+  async frozen(world) {
+    world.start(3, 1);
+    const [node, other] = world.nodes, fault = world.pick(["cut", "cut", "full", "hung"]), browser = new Browser(world);
+    const spend = at => at.submit(parse(`${hashOf(world.random()).slice(0, 8)}01000000${hashOf("genesis")}${"0".repeat(136)}01000000`
+      + `${Buffer.from(new BigUint64Array([BigInt(Coin - 1000)]).buffer).toString("hex")}${Me}00000000`));
+    world.freeze(node, fault, fault === "full" || undefined);
+    if (world.random() < 0.5) spend(node);
+    if (world.random() < 0.7) spend(other);
+    const amount = world.pick([1000, 2 * Coin]);
+    if (amount > Coin) world.receive(7 * Coin);
+    await world.wait(5000);
+    for (let count = 0; count < 3; count++) await world.mustPay(browser, amount, fault === "hung" ? Infinity : 10_000);
+  },
+
+  /** A second device refunds the same payment, and a node that lacks the first refund answers some of its requests. */
+  async refund(world) {
+    world.start(2 + world.below(3), 3, world.random() < 0.5);
+    const reference = `Refund ${world.receive(1000).slice(0, 12)}:0`;
+    await world.wait(5000);
+    const [node] = world.nodes;
+    world.freeze(node, "cut", world.random() < 0.2);
+    if (world.random() < 0.5) node.change({ blocks: [...node.blocks, []], maySeal: false });   // the height of the first refund
+    for (const browser of [new Browser(world), new Browser(world)]) {
+      browser.open().pay(world.order(browser, 1000, reference, { refundedBefore: 0 }));
+      await world.finish();
+      await world.wait(5000);
+    }
+
+    if (!world.orders[0].isPaid) world.faults.push(`affordable, but not paid: the first refund. ${world.orders[0].reason}`);
+  },
+
+  /** An order has two coins, and one of them vanishes with a restored network. The next order needs the other one. */
+  async vanished(world) {
+    world.start(1, 1);
+    const browser = new Browser(world), tab = browser.open(), [node] = world.nodes;
+    world.receive(Coin);
+    await world.wait(5000);
+    tab.pay(world.order(browser, 1.5 * Coin));
+    await world.runUntil(() => browser.stored.size > 0, Minute);
+    tab.close();
+    world.chain.length = 1;
+    node.change({ blocks: [...world.chain], pool: [] });
+    await world.wait(world.below(2 * Minute));
+    await world.mustPay(browser, 1000);
+  },
+
+  /** One node belongs to another network. A proxy may remove the header of the requests. */
+  async foreign(world) {
+    world.start(2 + world.below(3), 1);
+    world.checksNetwork = world.random() < 0.5;
+    world.freeze(world.nodes[0], "foreign");
+    const browser = new Browser(world);
+    for (let count = 0; count < 3; count++) await world.mustPay(browser, 1000);
+  },
+};
+
+const total = { runs: Number(runs), "runs with faults": 0 };
+for (let seed = Number(firstSeed); seed < Number(firstSeed) + total.runs; seed++) {
+  const world = new World(seed);
+  await cases[name](world);
+  await world.judge();
+  for (const fault of world.faults) console.log(`${name} with seed ${seed}: ${fault}`);
+  total["runs with faults"] += Math.min(1, world.faults.length);
+  for (const kind of new Set(world.faults.map(fault => fault.split(":")[0]))) total[kind] = (total[kind] ?? 0) + 1;
+  for (const [what, count] of Object.entries(world.figures))
+    total[what] = what === "longest ms" ? Math.max(total[what] ?? 0, count) : (total[what] ?? 0) + count;
+}
+
+console.log(JSON.stringify(total));
+process.exitCode = total["runs with faults"] > 0 ? 1 : 0;
