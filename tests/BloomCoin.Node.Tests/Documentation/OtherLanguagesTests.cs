@@ -146,7 +146,7 @@ public sealed class OtherLanguagesTests : IAsyncDisposable
         await Refuses("64 hexadecimal digits", address[2..], "5", _token);
         await Refuses("units above 0", address, "0", _token);
         await Refuses("units above 0", address, "1.5", _token);
-        await Refuses("is signed and may be paid.*right to pay", address, "5", ReadingToken);
+        await Refuses("nothing was signed: .*right to pay", address, "5", ReadingToken);
 
         var (code, lines) = await PythonPayer.Run(Url, _store.Directory, ["one", address, "5"], token: _token);
         Assert.True(code == 0, lines);
