@@ -12,6 +12,8 @@ namespace BloomCoin.Node.Tests.Web;
 /// <summary>A reverse proxy on another port, as an ingress is: it streams requests and answers, and adds X-Forwarded-For.</summary>
 internal sealed class ReverseProxy : IAsyncDisposable
 {
+    public const string Body = "body";
+
     private static readonly string[] PerConnection = ["Connection", "Host", "Transfer-Encoding"];
 
     private readonly WebApplication _application;
@@ -23,6 +25,9 @@ internal sealed class ReverseProxy : IAsyncDisposable
 
     /// <summary>Sees each answer of the node. Returns null to pass it on, or the task that answers instead.</summary>
     public Func<HttpContext, HttpResponseMessage, Task?>? Intercept { get; set; }
+
+    /// <summary>Whether <see cref="Intercept"/> finds the bytes of a request's body in the context's item <see cref="Body"/>.</summary>
+    public bool KeepsBodies { get; set; }
 
     /// <param name="node">The address of the node.</param>
     /// <param name="prefix">The path under which the proxy serves the node.</param>
@@ -43,6 +48,13 @@ internal sealed class ReverseProxy : IAsyncDisposable
 
     private async Task Forward(HttpContext context, Uri node)
     {
+        if (KeepsBodies && context.Request.ContentLength > 0)
+        {
+            var bytes = new byte[context.Request.ContentLength.Value];
+            await context.Request.Body.ReadExactlyAsync(bytes, context.RequestAborted);
+            (context.Items[Body], context.Request.Body) = (bytes, new MemoryStream(bytes));
+        }
+
         using var request = new HttpRequestMessage(new HttpMethod(context.Request.Method), new Uri(node, context.Request.Path.ToUriComponent() + context.Request.QueryString));
         if (context.Request.ContentLength > 0 || context.Request.Headers.TransferEncoding.Count > 0) request.Content = new StreamContent(context.Request.Body);
         foreach (var (name, values) in context.Request.Headers.Where(header => !PerConnection.Contains(header.Key, StringComparer.OrdinalIgnoreCase)))
