@@ -1,5 +1,5 @@
 # Pays once over HTTP, with the key in my.key: python3 pay.py ID ADDRESS UNITS. Needs the package cryptography.
-# The variable BLOOM_TOKEN has the token for a node of a private network. BLOOM_NETWORK has the genesis hash of the network that you expect,
+# The variable BLOOM_TOKEN has the token for a node of a private network. BLOOM_GENESIS has the genesis hash of the network that you expect,
 # or at least its first 8 digits. The journal payments.db belongs to the first network on which it is used.
 #
 # Unlike BloomCoin.Wallet, this script does not join small outputs, raise a fee, warn of a lost journal, or store the pending payments
@@ -9,7 +9,7 @@ import hashlib, http.client, json, os, random, re, sqlite3, struct, sys, time, u
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 node, token = "http://127.0.0.1:8080/api/v1", os.environ.get("BLOOM_TOKEN", "").strip()
-expected = os.environ.get("BLOOM_NETWORK", "").strip().lower()
+expected = os.environ.get("BLOOM_GENESIS", "").strip().lower()
 fields = dict(line.split() for line in open("my.key") if line.startswith(("address", "seed")))
 key, me = Ed25519PrivateKey.from_private_bytes(bytes.fromhex(fields["seed"])), fields["address"]
 journal = sqlite3.connect("payments.db", isolation_level=None)
@@ -18,7 +18,7 @@ journal.execute("CREATE TABLE IF NOT EXISTS network (genesis)")
 
 def network():   # returns what the genesis hash of every answer must begin with
     recorded = next(journal.execute("SELECT genesis FROM network"), [expected])[0]
-    if not recorded.startswith(expected): sys.exit(f"payments.db belongs to the network {recorded}, and BLOOM_NETWORK is {expected}")
+    if not recorded.startswith(expected): sys.exit(f"payments.db belongs to the network {recorded}, and BLOOM_GENESIS is {expected}")
     return recorded
 
 def ask_once(path, body):
@@ -142,7 +142,7 @@ def pay(id, payee, units):   # returns the txid when the payment is final
         pause = 0.2 if answer["status"] == 200 else min(2 * pause, 5)
         time.sleep(pause * random.uniform(0.5, 1))
 
-if not re.fullmatch("([0-9a-f]{8,64})?", expected): sys.exit("BLOOM_NETWORK must be 8 to 64 hexadecimal digits of a genesis hash")
+if not re.fullmatch("([0-9a-f]{8,64})?", expected): sys.exit("BLOOM_GENESIS must be 8 to 64 hexadecimal digits of a genesis hash")
 if len(sys.argv) != 4 or not re.fullmatch("[0-9a-fA-F]{64}", sys.argv[2]) or int(sys.argv[3] if sys.argv[3].isdecimal() else 0) == 0:
     sys.exit("give an id, an address of 64 hexadecimal digits, and a whole number of units above 0")
 print(pay(sys.argv[1].strip("\ufeff \t\r\n"), sys.argv[2], int(sys.argv[3])), "is final")

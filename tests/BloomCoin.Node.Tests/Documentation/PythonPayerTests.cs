@@ -227,7 +227,7 @@ public sealed class PythonPayerTests
         public Task<(int Code, string Lines)> Pay(string id, int units, string network = "", string before = "")
         {
             _turn = 0;
-            var setUp = $"{before}{WithoutPauses}os.environ['BLOOM_NETWORK'] = '{network}'\n";
+            var setUp = $"{before}{WithoutPauses}os.environ['BLOOM_GENESIS'] = '{network}'\n";
             return PythonPayer.Run(new Uri(_server.Urls.Single()), _folder.FullName, [id, $"{Key.Address}", $"{units}"], setUp);
         }
 
@@ -265,7 +265,7 @@ internal static class PythonPayer
         var program = (await File.ReadAllTextAsync(RepositoryFile.Path("docs", "samples", "pay.py")))
             .Replace("127.0.0.1:8080", node.Authority, StringComparison.Ordinal);
         await using var python = ChildProcess.StartCommand(
-            "payer", ["python3", "-c", before + program, .. arguments], folder, [("BLOOM_TOKEN", token), ("BLOOM_NETWORK", "")]);
+            "payer", ["python3", "-c", before + program, .. arguments], folder, [("BLOOM_TOKEN", token), ("BLOOM_GENESIS", "")]);
         var (code, lines) = await python.ExitAndLines();
         if (lines.Contains("No module named 'cryptography'", StringComparison.Ordinal))
             Assert.Skip(MissingTool.SkipReason("Python's package cryptography is not installed"));
