@@ -68,7 +68,8 @@ internal sealed class EventReader<T>(NodeReader reader, string route, JsonTypeIn
             reader.Lag.Reason = failure.Message;
             if (failure.Message != told) reader.OnNote?.Invoke($"{failure.Message}; trying again");
             told = failure.Message;
-            await Task.Delay(pause < Backoff.LongestRetryAfter ? pause : NodeReader.LongestPause, reader.Time, cancellation);
+            var longest = Backoff.LongestRetryAfter;
+            await Task.Delay(pause < longest ? pause : longest, reader.Time, cancellation);
         }
     }
 

@@ -33,7 +33,7 @@ export const LongestSilence = 30_000;
 const Attempts = 3, AttemptsAtLimit = 8;
 
 /** How often to read what a node may have outdated. Behind a balancer, each read can reach another node. */
-const Reads = 4;
+export const Reads = 4;
 
 /** The longest wait for a Retry-After, in seconds. */
 const LongestWait = 60;

@@ -1,5 +1,5 @@
 // The requests of the till. They are kept in the browser, so that a reload or a restart does not lose them.
-import { get } from "./api.js";
+import { get, Reads } from "./api.js";
 import { isFinal } from "./final.js";
 import { readHistory } from "./history.js";
 import { findPayments } from "./tally.js";
@@ -76,16 +76,23 @@ export async function refreshRequests(requests) {
 }
 
 /**
- * Asks for a payment that the history no longer lists. It is not always undone: the history omits some pending ones of a full mempool.
+ * Asks for a payment that the history no longer lists. It is not always undone: the history omits some pending ones of a full mempool,
+ * and one node of several may be behind.
  * @param {import("./tally.js").Payment} payment
  * @returns {Promise<import("./tally.js").Payment>}
  */
 async function lookUp(payment) {
-  try {
-    const { block, contested } = await get(`transactions/${payment.output.split(":")[0]}`);
-    return { ...payment, state: isFinal(block) ? "final" : block ? "in_block" : contested ? "contested" : "pending" };
-  } catch (failure) {
-    if (/** @type {{ status?: number }} */ (failure).status !== 404) throw failure;
-    return { ...payment, state: "undone" };
+  let isUndone = false;
+  for (let read = 0; read < Reads; read++) {
+    try {
+      const { block, contested } = await get(`transactions/${payment.output.split(":")[0]}`);
+      return { ...payment, state: isFinal(block) ? "final" : block ? "in_block" : contested ? "contested" : "pending" };
+    } catch (failure) {
+      const { status, isBehind } = /** @type {import("./api.js").Failure} */ (failure);
+      if (status !== 404) throw failure;
+      isUndone ||= !isBehind;
+    }
   }
+
+  return isUndone ? { ...payment, state: "undone" } : payment;
 }

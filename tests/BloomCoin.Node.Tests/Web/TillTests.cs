@@ -101,6 +101,18 @@ public sealed class TillTests(ShopNode shop) : IDisposable
         await till.SaveBothSchemes("till-pending");
         await Becomes("Not final yet", "contested", pending with { Contested = true });
         await Becomes("Not final yet", "not final yet", pending with { Height = 7, Final = false });
+
+        // A node that is behind lacks the payment, which undoes nothing.
+        await till.Page.RouteAsync("**/transactions/*", route => route.FulfillAsync(new()
+        {
+            Status = 404,
+            Headers = new Dictionary<string, string>(StringComparer.Ordinal) { ["Bloom-Behind"] = "0" },
+            Body = """{"status": 404, "detail": "unknown"}""",
+        }));
+        rows = [];
+        await till.Page.ReloadAsync();
+        await till.Says("Not final yet");
+        await till.Page.UnrouteAsync("**/transactions/*");
         await Becomes("Payment undone", "undone");
         await till.Page.ReloadAsync();
         await till.Says("Payment undone");
