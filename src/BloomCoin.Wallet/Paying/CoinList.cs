@@ -51,7 +51,11 @@ internal sealed class CoinList
     }
 
     /// <summary>Returns a few coins that the wallet has not spent: the largest confirmed ones, and then pending ones.</summary>
-    public AvailableFacts FewUnspent() => With([.. Unspent(isPending: false).Concat(Unspent(isPending: true)).Take(Few)]);
+    public AvailableFacts FewUnspent()
+    {
+        var all = Enumerable.Range(0, Coins.Count);
+        return With([.. Unspent(all, isPending: false).Concat(Unspent(all, isPending: true)).Take(Few)]);
+    }
 
     /// <summary>
     /// Returns random confirmed coins that can take the place of a payment's inputs; null if there are too few. Programs that share a key
@@ -61,11 +65,12 @@ internal sealed class CoinList
     {
         // Each coin is as large as an input, or has twice its share of the payment, so that no tiny change is left.
         var inputs = payment.Transaction.Inputs.Select(input => input.Spends).ToHashSet();
-        var smallest = Coins.Where(coin => inputs.Contains(coin.Output)).Min(coin => coin.Amount);
+        var smallest = Coins.Where(coin => inputs.Contains(coin.Output)).Take(inputs.Count).Min(coin => coin.Amount);
         var least = UInt128.Min(smallest, 2 * (payment.Inputs - payment.Change) / (uint)inputs.Count);
-        var coins = Unspent(isPending: false).Where(coin => coin.Amount >= least).ToArray();
-        RandomNumberGenerator.Shuffle(coins.AsSpan());
-        return coins.Length > inputs.Count ? With([.. coins.Take(inputs.Count)]) : null;
+        var count = Coins.Count(coin => coin.Amount >= least);
+        var first = RandomNumberGenerator.GetInt32(count);
+        var coins = Unspent(Enumerable.Range(first, count).Select(at => at % count), isPending: false).Take(inputs.Count).ToList();
+        return coins.Count == inputs.Count ? With(coins) : null;
     }
 
     public bool Lists(SpendableCoin coin) => _listed.Contains(coin.Output);
@@ -76,8 +81,8 @@ internal sealed class CoinList
     private static ulong Sum(IEnumerable<AvailableOutputFacts> outputs) =>
         ulong.CreateSaturating(outputs.Aggregate(UInt128.Zero, (sum, output) => sum + output.Amount));
 
-    private IEnumerable<AvailableOutputFacts> Unspent(bool isPending) =>
-        Facts.Outputs.Where((output, at) => output.Pending == isPending && !_own.Spends(Coins[at].Output));
+    private IEnumerable<AvailableOutputFacts> Unspent(IEnumerable<int> positions, bool isPending) =>
+        positions.Where(at => Coins[at].IsPending == isPending && !_own.Spends(Coins[at].Output)).Select(at => Facts.Outputs[at]);
 
     private AvailableFacts With(List<AvailableOutputFacts> coins) => Facts with { Outputs = coins, Available = Sum(coins) };
 
