@@ -54,6 +54,9 @@ public sealed class PayingScenario
     /// <summary>Whether the node has said that the wallet's newest transaction is final. A wallet must not say so earlier.</summary>
     public bool IsFinal { get; private set; }
 
+    /// <summary>Answers GET /transactions/{txid} for the parent of the wallet's coin.</summary>
+    public static ScenarioAnswer FindFinal(string txid) => Found(txid, "final");
+
     /// <summary>Answers POST /transactions.</summary>
     public ScenarioAnswer Submit(string txid) => Answer(txid, isSubmission: true);
 

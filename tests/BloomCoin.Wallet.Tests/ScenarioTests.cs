@@ -110,8 +110,8 @@ public sealed class ScenarioTests : IDisposable
                     200, "application/json",
                     $$"""{"available": 1000, "outputs": [{"output": "{{TestBlocks.Somewhere(1)}}", "amount": 1000}]}"""),
                 ["transactions"] => await Submit(request.Content!, cancellationToken),
+                ["transactions", var txid] when txid == $"{TestBlocks.Somewhere(1).TxId}" => PayingScenario.FindFinal(txid),
                 ["transactions", var txid] => scenario.Find(txid),
-                ["transactions", _, "raw"] => new ScenarioAnswer(404, "application/problem+json", """{"detail": "it is unknown"}"""),
                 ["transactions", _, "receipt"] =>
                     new ScenarioAnswer(404, "application/problem+json", """{"detail": "this network has no votes"}"""),
                 _ => throw new InvalidOperationException($"{request.RequestUri} is not expected"),

@@ -15,9 +15,6 @@ namespace BloomCoin.Wallet.Paying;
 /// </remarks>
 internal sealed class PaymentRecord(IPaymentJournal journal, string id, WalletOrder order, Hash256 payer, string genesis)
 {
-    /// <summary>The most ancestors that are stored with a transaction, as many as mempools allow.</summary>
-    public const int MaxParents = 25;
-
     private readonly Owner[] _owners = [new("payees", Identify(order)), new("payer", payer.ToString()), new("network", genesis)];
     private readonly Dictionary<string, Owner> _storedOwners = [];
     private readonly StoredParts _parts = new();

@@ -8,13 +8,13 @@ internal sealed class PaymentSigner(
     IWalletNode node, PrivateKey key, WalletOrder order, PaymentRecord record, SigningTurn turn, PaymentWatch watch, TimeProvider time,
     Action<string> note)
 {
-    /// <summary>The most ancestors that are looked up for a transaction.</summary>
-    private const int MaxLookups = 100;
-
     /// <summary>
     /// How often in a row the coins are chosen again because an ancestor is missing. A node that lacks it every time cannot show any.
     /// </summary>
     private const int MaxMisses = 5;
+
+    /// <summary>How often an ancestor is asked for at first. Each miss adds an attempt, so that no rotation repeats itself.</summary>
+    private const int ReadAttempts = 4;
 
     /// <summary>The most payees of an order that first tries a few coins. A longer order would check all its addresses twice.</summary>
     private const int FewPayees = 100;
@@ -69,7 +69,7 @@ internal sealed class PaymentSigner(
         var funds = await Funds.Of(coins.Unspent(), node, key, order, cancellation);
         if (funds.RaiseFee(refused, [.. order.Payees.Skip(part.First).Take(part.Count)]) is not { } payment) return false;
         var signed = key.Sign(payment.Transaction);
-        if (await ReadAncestors(funds.PendingParentsOf(signed), cancellation) is not { } parents) return true;   // look again
+        if (await ReadAncestors(signed, funds, cancellation) is not { } parents) return true;   // look again
         if (!await record.TryAdd(new JournalItem.Replacement(part.First, signed), parents, cancellation)) return true;   // look again
         turn.Own.Remember(signed);
         _fees[signed.Id] = payment.Fee;
@@ -138,7 +138,7 @@ internal sealed class PaymentSigner(
     {
         turn.Invalidate();
         var accepted = new List<Transaction>();
-        foreach (var transaction in lacked.Take(PaymentRecord.MaxParents))
+        foreach (var transaction in lacked.Take(Ancestors.MaxStored))
         {
             if ((await watch.Ask(transaction, cancellation)).Kind <= FateKind.Held) accepted.Add(transaction);
         }
@@ -191,15 +191,11 @@ internal sealed class PaymentSigner(
         }
     }
 
-    /// <summary>Stores a payment, and submits it. Returns whether a node has accepted it.</summary>
+    /// <summary>Stores a payment, and submits it. Returns false if the caller must look again.</summary>
     private async Task<bool> Pay(Reserved payment, int first, CancellationToken cancellation)
     {
         var (step, signed, funds) = payment;
-        if (await ReadAncestors(funds.PendingParentsOf(signed), cancellation) is not { } parents)
-        {
-            turn.Invalidate();
-            return false;
-        }
+        if (await ReadAncestors(signed, funds, cancellation) is not { } parents) return true;   // choose again
 
         if (!await record.TryAdd(new JournalItem.Signed(first, step.Payees, signed), parents, cancellation)) return false;
         _fees[signed.Id] = step.Payment.Fee;
@@ -251,37 +247,15 @@ internal sealed class PaymentSigner(
         }
     }
 
-    /// <summary>Reads the pending parents of a transaction and their ancestors that are not final, except those in the record.</summary>
-    /// <returns>
-    /// Null if the node has dropped one meanwhile. Stored without it, the transaction could neither be completed nor be proven lost.
-    /// </returns>
-    private async Task<List<Transaction>?> ReadAncestors(IEnumerable<Hash256> pendingParents, CancellationToken cancellation)
+    /// <summary>Returns the ancestors to store with a transaction; null if one is gone, so that the coins must be chosen again.</summary>
+    private async Task<List<Transaction>?> ReadAncestors(Transaction signed, Funds funds, CancellationToken cancellation)
     {
-        var ancestors = new List<Transaction>();
-        var seen = pendingParents.ToHashSet();
-        var open = new Queue<(Hash256 Txid, bool IsPending)>(seen.Select(txid => (txid, true)));
-        while (ancestors.Count < PaymentRecord.MaxParents && open.TryDequeue(out var next))
-        {
-            var own = turn.Own.Find(next.Txid);
-            if (record.Knows(next.Txid) || own is { IsFinal: true }) continue;
-            if (!next.IsPending && (await node.Find(next.Txid, cancellation))?.Block is { } block && block.IsFinal())
-            {
-                if (own is var (final, _)) turn.Own.Update(new Fate(final, FateKind.Final, block));
-                continue;
-            }
-
-            var ancestor = own?.Transaction ?? await node.Read(next.Txid, cancellation);
-            if (ancestor is null && ++_misses <= MaxMisses) return null;
-            if (ancestor is not { CreatesCoins: false }) continue;
-            ancestors.Add(ancestor);
-            foreach (var txid in ancestor.Inputs.Select(input => input.Spends.TxId))
-            {
-                if (seen.Count < MaxLookups && seen.Add(txid)) open.Enqueue((txid, false));
-            }
-        }
-
-        _misses = 0;
-        return ancestors;
+        var (found, isAnyMissing) =
+            await turn.Ancestors.Read(signed, funds.PendingParentsOf(signed), record, ReadAttempts + _misses, cancellation);
+        _misses = isAnyMissing && _misses < MaxMisses ? _misses + 1 : 0;
+        if (_misses == 0) return found;
+        turn.Invalidate();
+        return null;
     }
 
     private PaymentException Refused(string reason, NodeException? cause = null) => new(reason, cause!) { Payees = record.Covered };

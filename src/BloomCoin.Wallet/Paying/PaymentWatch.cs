@@ -15,9 +15,6 @@ internal sealed class PaymentWatch(IWalletNode node, PaymentRecord record, OwnPa
     /// <summary>The final blocks that a node has named as the rivals of transactions.</summary>
     private readonly HashSet<(Hash256 Txid, string Block)> _rivals = [];
 
-    /// <summary>The transactions that were read because a node lacks an input, and that are final.</summary>
-    private readonly HashSet<Hash256> _finalParents = [];
-
     private bool _isSlow;
 
     /// <summary>Forgets everything that can change, so that the next questions reach a node.</summary>
@@ -108,12 +105,10 @@ internal sealed class PaymentWatch(IWalletNode node, PaymentRecord record, OwnPa
     {
         if (!await record.TryResume(cancellation)) return new Fate(transaction, FateKind.Outdated);
         var fate = await SubmitOnce(transaction, cancellation);
-        if (!_isSlow) return fate;
-        if (fate is { Kind: FateKind.Refused, Refusal.Outcome: NodeException.Invalid } && record.Knows(transaction.Id))
-            await StoreParents(transaction, cancellation);
 
         // The node that has accepted the bytes may be the one that is cut off.
-        return fate.IsAccepted && await SubmitOnce(transaction, cancellation) is { Kind: not FateKind.Refused } second ? second : fate;
+        if (!_isSlow || !fate.IsAccepted) return fate;
+        return await SubmitOnce(transaction, cancellation) is { Kind: not FateKind.Refused } second ? second : fate;
     }
 
     private async Task<Fate> SubmitOnce(Transaction transaction, CancellationToken cancellation)
@@ -138,21 +133,6 @@ internal sealed class PaymentWatch(IWalletNode node, PaymentRecord record, OwnPa
     /// </remarks>
     private async Task<bool> IsProof(Transaction transaction, BlockPlaceFacts rival, CancellationToken cancellation) =>
         rival.IsFinal() && (!_rivals.Add((transaction.Id, rival.Hash)) || await node.HasVotes(rival.Height, cancellation));
-
-    /// <summary>
-    /// Stores the parents of a refused transaction that are not final. One may be in a block that only a sealer has that is cut off, and
-    /// without that parent the transaction could neither be completed nor be proven lost.
-    /// </summary>
-    private async Task StoreParents(Transaction child, CancellationToken cancellation)
-    {
-        var unknown = child.Inputs.Select(input => input.Spends.TxId).Except(_finalParents).Where(txid => !record.Knows(txid));
-        foreach (var txid in unknown.Take(PaymentRecord.MaxParents).ToList())
-        {
-            if ((own.Find(txid)?.Transaction ?? await node.Read(txid, cancellation)) is not { } parent) continue;
-            if (parent.CreatesCoins || (await node.Find(txid, cancellation))?.Block?.IsFinal() == true) _finalParents.Add(txid);
-            else if (!await record.TryAdd(new JournalItem.Parent(parent), [], cancellation)) return;
-        }
-    }
 }
 
 /// <summary>What has become of a transaction.</summary>

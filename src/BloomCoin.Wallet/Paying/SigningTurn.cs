@@ -27,6 +27,8 @@ internal sealed class SigningTurn(IWalletNode node, Hash256 payer, TimeProvider 
 
     public OwnPayments Own { get; } = new(payer, time);
 
+    public Ancestors Ancestors => LazyInitializer.EnsureInitialized(ref field, () => new Ancestors(node, Own));
+
     /// <summary>Runs work that chooses coins, with a list that was requested after this call began.</summary>
     /// <exception cref="NodeException">The node does not answer.</exception>
     public async Task<T> Run<T>(Func<CoinList, Task<T>> work, CancellationToken cancellation)

@@ -50,7 +50,7 @@ public sealed class PayingScenarioTests : IDisposable
     {
         await using ScenarioServer here = new("every node lacks the input"), there = new("nothing fails");
         Assert.Equal(1, await _app.RunInTime(await PayAt(here)));
-        Assert.Contains(" x parent ", (await File.ReadAllLinesAsync(Journal))[^1], StringComparison.Ordinal);
+        Assert.Contains(";parent ", (await File.ReadAllLinesAsync(Journal))[^1], StringComparison.Ordinal);
         await PayWithRelease(there);
         Assert.Equal(here.Scenario.Txids, there.Scenario.Txids);
     }

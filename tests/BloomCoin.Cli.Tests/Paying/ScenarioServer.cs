@@ -52,6 +52,7 @@ internal sealed class ScenarioServer(string name) : IAsyncDisposable
         ["addresses", _, "available"] => Ok($$"""{"available": 100000, "outputs": [{"output": "{{Funding.Id}}:0", "amount": 100000}]}"""),
         ["addresses", _, "history"] => Ok("""{"transactions": []}"""),
         ["transactions"] => await Submit(request),
+        ["transactions", var txid] when txid == $"{Funding.Inputs[0].Spends.TxId}" => PayingScenario.FindFinal(txid),
         ["transactions", var txid] when txid != $"{Funding.Id}" => Scenario.Find(txid),
         ["transactions", var txid, "raw"] when txid == $"{Funding.Id}" => new(200, "application/octet-stream", ""),
         _ => new(404, "application/problem+json", """{"detail": "the node does not have this"}"""),

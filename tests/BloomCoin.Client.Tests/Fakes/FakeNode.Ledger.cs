@@ -7,6 +7,8 @@ namespace BloomCoin.Client.Tests.Fakes;
 /// <summary>Balances, which the test sets, and blocks by height and hash.</summary>
 internal sealed partial class FakeNode
 {
+    private readonly HashSet<Hash256> _standIns = [];
+
     /// <summary>Unspent outputs by address.</summary>
     public Dictionary<Hash256, List<Unspent>> Owned { get; } = [];
 
@@ -45,6 +47,20 @@ internal sealed partial class FakeNode
                 Confirm(start + index))),
         ],
         cancellation);
+
+    /// <remarks>A coin from <see cref="Own"/> is in no block, so its txid finds a stand-in that is final.</remarks>
+    async Task<FoundTransaction?> IChainClient.FindTransaction(Hash256 txid, CancellationToken cancellation)
+    {
+        if (await FindBlockOf(txid, cancellation) is { } found && Block.TryParse(found.Bytes, out var block, out _))
+        {
+            var bytes = block.Transactions.First(one => one.Id == txid).Bytes.ToArray();
+            return new(bytes, found.Height, found.Bytes[..BlockHeader.Length], found.Confirmations);
+        }
+
+        var standIn = TestBlocks.Spend(TestBlocks.Somewhere(1), 1, txid).Bytes.ToArray();
+        if (!Inspect(() => _standIns.Contains(txid))) return null;
+        return new(standIn, 0, TestBlocks.Genesis.Bytes[..BlockHeader.Length].ToArray(), Confirmations: null);
+    }
 
     public Task<FoundBlock?> FindBlockOf(Hash256 txid, CancellationToken cancellation = default) => Answer(
         () => _best.Select(Found).FirstOrDefault(
@@ -109,6 +125,7 @@ internal sealed partial class FakeNode
         if (!Owned.TryGetValue(address, out var outputs)) Owned[address] = outputs = [];
         var output = new OutPoint(DoubleSha256.Of([.. address.ToArray(), (byte)outputs.Count, (byte)(outputs.Count >> 8)]), 1);
         outputs.Add(new Unspent(output, amount, height, isCoinbase));
+        Change(() => _standIns.Add(output.TxId));
         return output;
     }
 

@@ -73,9 +73,10 @@ public sealed class WalletScenarioTests
                     nameof(IMempoolClient.FindContested) => Task.FromResult<bool[]>([_found!.Contested == true]),
                     _ => null,
                 }),
-                ["get_Chain"] = Interceptor.Of<IChainClient>(_node, (method, _) => method == nameof(IChainClient.FindTransaction)
-                    ? Task.FromResult(FindInBlock())
-                    : null),
+                ["get_Chain"] = Interceptor.Of<IChainClient>(_node, (method, args) =>
+                    method == nameof(IChainClient.FindTransaction) && _submitted.ContainsKey((Hash256)args[0]!)
+                        ? Task.FromResult(FindInBlock())
+                        : null),
                 ["get_Events"] = Interceptor.Of<IEventsClient>(_node, (_, _) => throw new NotSupportedException()),
             };
             return Interceptor.Of<IBloomClient>(_node, (method, _) => parts.GetValueOrDefault(method));
