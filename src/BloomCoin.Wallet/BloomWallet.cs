@@ -91,7 +91,15 @@ public sealed class BloomWallet(IWalletNode node, PrivateKey key, IPaymentJourna
     {
         var unpaid = (await Open(id, order, cancellation)).Unpaid;
         if (unpaid.Count == 0) return new([], 0, 0, 0, null);
-        return (await Funds.Of(await node.GetAvailable(key.Address, cancellation), node, key, order, cancellation)).Estimate(unpaid);
+        return await Signing.Run(EstimateWith, cancellation);
+
+        // A list with too little money may come from a node that is behind.
+        async Task<PayoutEstimate> EstimateWith(CoinList coins)
+        {
+            var estimate = (await Funds.Of(coins.Facts, node, key, order, cancellation)).Estimate(unpaid);
+            var better = estimate.Refusal is null ? null : await Signing.ReadSeveral(cancellation);
+            return better is null ? estimate : await EstimateWith(better);
+        }
     }
 
     /// <summary>

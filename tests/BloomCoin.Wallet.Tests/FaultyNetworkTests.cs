@@ -96,6 +96,9 @@ public sealed class FaultyNetworkTests : IDisposable
                     (network.Balancer.Turn, var begun) = (turn, time.GetTimestamp());
                     Assert.NotNull((await wallet.Pay("x", new Payee(TestBlocks.Bob, amount))).Receipt);
                     Assert.InRange(time.GetElapsedTime(begun).TotalSeconds, 0, fault == NodeFault.Hangs ? 600 : 10);
+                    using var fresh = new BloomWallet(node, key, new MemoryJournal());
+                    network.Balancer.Turn = turn;
+                    Assert.Null((await fresh.Estimate("y", new WalletOrder(new Payee(TestBlocks.Bob, 1)))).Refusal);
                 }
             });
             Assert.Equal(Amounts(2), network.PaidTo(TestBlocks.Bob));
