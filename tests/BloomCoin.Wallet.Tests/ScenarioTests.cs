@@ -41,7 +41,7 @@ public sealed class ScenarioTests : IDisposable
         }
     }
 
-    [Fact]   // the signer takes a refusal for the only answer, but another program has read the bytes from the journal and submitted them
+    [Fact]   // another program has read the bytes from the journal and submitted them
     public async Task Bytes_that_a_second_program_has_submitted_are_not_replaced_after_the_signers_first_refusal()
     {
         var (here, there) = (new PayingScenario("a conflict after a 503"), new PayingScenario("nothing fails"));
@@ -56,6 +56,16 @@ public sealed class ScenarioTests : IDisposable
         };
         Assert.Equal("final", await Pay(node, journal));
         Assert.Equal(there.Txids, here.Txids);
+    }
+
+    [Fact]   // without votes, the first answer with a final rival is no proof yet
+    public async Task Send_reports_no_success_for_bytes_whose_first_answer_has_named_a_rival()
+    {
+        var scenario = new PayingScenario("a node that is behind accepts bytes that are lost");
+        using var api = new NodeApi(new Uri("http://127.0.0.1/"), token: null, new SkippingTime(), new ScenarioNode(scenario));
+        using var wallet = new BloomWallet(api, _key, new MemoryJournal());
+        var payout = await wallet.Send("order 1", new WalletOrder(new Payee(TestBlocks.Bob, 100)), TimeSpan.Zero);
+        Assert.Equal(1, scenario.Txids.ToList().IndexOf($"{payout.Parts[0].Transaction.Id}"));
     }
 
     private static void AssertOnce(PayingScenario scenario)

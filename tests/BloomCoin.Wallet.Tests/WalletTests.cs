@@ -90,6 +90,17 @@ public sealed class WalletTests : IDisposable
     }
 
     [Fact]
+    public async Task An_order_with_a_low_fee_is_not_refused_once_another_call_has_paid_its_id()
+    {
+        _chain.Fund(_key.Address, 50 * Coin, 50 * Coin);
+        _chain.FeeRate = 2;
+        var (payee, slow, calls) = (new Payee(TestBlocks.Bob, 10), new ModelNode(_chain), 0);
+        slow.Delay = () => ++calls == 2 ? _wallet.Pay("x", payee) : Task.CompletedTask;   // the first call asks for the network
+        using var wallet = Open(slow, _journal);
+        Assert.True((await wallet.Pay("x", new WalletOrder(payee) { Fee = PaymentFee.Fixed(1) })).IsRepeated);
+    }
+
+    [Fact]
     public async Task Wallets_choose_different_coins_but_need_no_more_inputs_and_no_higher_fee_than_with_the_largest()
     {
         var random = new Random(1);

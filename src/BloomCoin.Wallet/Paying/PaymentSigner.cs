@@ -57,6 +57,11 @@ internal sealed class PaymentSigner(
             await ThrowIfNodesRefuse(chosen[0], cancellation);
             return await (chosen is [{ Step.Payees: > 0 } payment] ? Pay(payment, first, cancellation) : Join(chosen, cancellation));
         }
+        catch (PaymentException refusal) when (refusal.Failure == PaymentFailure.Refused)
+        {
+            if (await record.Refresh(cancellation)) return false;   // another call may have paid this id meanwhile
+            throw;
+        }
         finally
         {
             foreach (var one in chosen) turn.Own.EndReservation(one.Signed);

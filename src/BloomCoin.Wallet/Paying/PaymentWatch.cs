@@ -15,6 +15,9 @@ internal sealed class PaymentWatch(IWalletNode node, PaymentRecord record, OwnPa
     /// <summary>The final blocks that a node has named as the rivals of transactions.</summary>
     private readonly HashSet<(Hash256 Txid, string Block)> _rivals = [];
 
+    /// <summary>The transactions of which a node has had a rival. They stay contested at a node that knows none.</summary>
+    private readonly HashSet<Hash256> _displaced = [];
+
     private bool _isSlow;
 
     /// <summary>Forgets everything that can change, so that the next questions reach a node.</summary>
@@ -60,6 +63,8 @@ internal sealed class PaymentWatch(IWalletNode node, PaymentRecord record, OwnPa
 
     private Fate Record(Fate fate)
     {
+        if (fate.Kind == FateKind.Displaced) _displaced.Add(fate.Transaction.Id);
+        if (fate.Kind == FateKind.Held && _displaced.Contains(fate.Transaction.Id)) fate = fate with { Kind = FateKind.Contested };
         own.Update(fate);
         return _fates[fate.Transaction.Id] = fate;
     }
@@ -157,7 +162,7 @@ internal enum FateKind
     /// <summary>It waits for a block, or is in one that is not final.</summary>
     Held,
 
-    /// <summary>It waits for a block, and so does a rival at another node.</summary>
+    /// <summary>The same, but another node has had a rival.</summary>
     Contested,
 
     /// <summary>Unknown: it was not submitted, because another call has changed the record meanwhile.</summary>
