@@ -21,10 +21,7 @@ public sealed class PackageTests : IDisposable
     [Fact]
     public async Task Applications_of_this_version_and_of_0_1_0_compile_with_the_packages_alone_and_work_with_the_tools()
     {
-        var released = await ReleasedBuild.PathOf(ReleasedBuild.Last, "packages");
-        await DotNet.Run(
-            Repository.Root, "pack", "-c", Repository.Configuration, "--no-build", "-o", Packages, "-v", "quiet",
-            $"-p:ReleasedPackages={released}", $"-p:ReleasedVersion={ReleasedBuild.Last}");
+        await DotNet.Run(Repository.Root, "pack", "-c", Repository.Configuration, "--no-build", "-o", Packages, "-v", "quiet");
         foreach (var library in Libraries) HasWhatAPackageNeeds(library);
 
         await Write("app", "src/BloomCoin.Client.Sample");
