@@ -7,3 +7,4 @@ CREATE TABLE outbox (
         txid IS NOT NULL OR (payee->>'Reference' IS NOT DISTINCT FROM id AND id ~ '^[A-Za-z0-9][A-Za-z0-9-]{0,127}$')));
 CREATE TABLE books (output text COLLATE "C" PRIMARY KEY, reference text, amount bigint NOT NULL);
 CREATE TABLE follower AS SELECT '0' AS position;
+CREATE TABLE network AS SELECT NULL::text AS genesis;

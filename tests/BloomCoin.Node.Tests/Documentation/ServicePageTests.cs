@@ -206,6 +206,24 @@ public sealed class ServicePageTests(PostgreSqlServer server, BuiltService servi
         await AwaitEmptyOutbox(replica, own);
     }
 
+    [Fact]
+    public async Task It_stores_its_network_and_neither_pays_nor_books_at_a_node_of_another_one()
+    {
+        await using var scene = new RestoredJournal();
+        await scene.Start();
+        var own = await server.CreateDatabase();
+        await Sql.Run(own, $"{BuiltService.Tables} {Insert([scene.Order(1)])}");
+        await using (var first = StartAlone(scene, own)) await AwaitEmptyOutbox(first, own);
+        Assert.Equal(64, await Sql.Run(own, "SELECT length(genesis) FROM network"));
+
+        await Sql.Run(own, "UPDATE network SET genesis = 'other'; DELETE FROM books; UPDATE follower SET position = '0'");
+        await Sql.Run(own, Insert([scene.Order(2)]));
+        await using var second = StartAlone(scene, own);
+        Assert.Equal((1, true), (await second.Exit(), second.Says("the database belongs to the network other")));
+        Assert.Equal(0L, await Sql.Run(own, "SELECT count(*) FROM books"));
+        await scene.AssertPaidOnce(orders: 1);
+    }
+
     private static Task AwaitEmptyOutbox(ChildProcess replica, string database) => Eventually.True("all orders are paid", async () =>
     {
         Assert.False(replica.HasExited, replica.Everything);

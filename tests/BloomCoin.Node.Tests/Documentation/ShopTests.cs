@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.Versioning;
+using BloomCoin.Api;
 using BloomCoin.Keys;
 using BloomCoin.Node.Tests.Web;
 using BloomCoin.Wallet;
@@ -70,6 +71,21 @@ public sealed class ShopTests(ShopNode network)
         Assert.Equal("01234567", request.Network);
     }
 
+    [Fact]
+    public async Task A_shop_stores_its_network_and_ends_at_a_node_of_another_one()
+    {
+        await using var shop = new RunningShop(network);
+        await shop.Start();
+        await Eventually.True("the shop has stored its network", () => shop.Files("network").Length > 0);
+        var stored = shop.Files("network")[0];
+        using var node = new NodeApi(Browser.At(network.Node));
+        Assert.Equal((await node.Get("network", ApiJson.Default.NetworkFacts, default)).Genesis, await File.ReadAllTextAsync(stored));
+
+        await File.WriteAllTextAsync(stored, new string('7', 64));
+        var (code, lines) = await shop.RunAgain();
+        Assert.Equal((2, true), (code, lines.Contains("the orders belong to the network 7777", StringComparison.Ordinal)));
+    }
+
     /// <summary>Pays 13 for a voucher of 10, and returns whether the shop has come as far as the effect after which it is killed.</summary>
     private async Task<bool> Buy(BloomWallet customer, int effect)
     {
@@ -114,6 +130,8 @@ public sealed class ShopTests(ShopNode network)
 
         public (string Name, string Value)[] Variables { get; init; } = [];
 
+        private string[] Settings => ["--urls=http://127.0.0.1:0", $"--Shop:Node={Browser.At(network.Node)}"];
+
         public Task<string> Line(string part) => _process!.Line(part);
 
         public string[] Files(string pattern) => Directory.GetFiles(Path.Combine(_folder.FullName, "orders"), pattern);
@@ -124,16 +142,23 @@ public sealed class ShopTests(ShopNode network)
         {
             if (_process is null) KeyFile.Create(Path.Combine(_folder.FullName, "shop.key"), Key);
             else await End();
-            string[] settings = ["--urls=http://127.0.0.1:0", $"--Shop:Node={Browser.At(network.Node)}"];
             string[] pausing = ["strace", "-D", "-f", "-e", $"trace={Effects}", "-e", $"inject={Effects}:signal=STOP"];
             _process = ChildProcess.Start(
-                "BloomCoin.Shop", settings, _folder.FullName, killAfter is null ? null : pausing,
+                "BloomCoin.Shop", Settings, _folder.FullName, killAfter is null ? null : pausing,
                 [("DOTNET_EnableDiagnostics", "0"), .. Variables]);
             if (killAfter is { } effect) _killing = Kill(_process, effect);
             await Eventually.True("the shop listens", () => _process.HasExited || _process.Says("Now listening"));
             if (_process.HasExited) await Revive();
             else _url = $"{(await _process.Line("Now listening")).Split(' ')[^1]}/";
             return _url;
+        }
+
+        /// <summary>Ends the shop, and runs it again until it ends by itself.</summary>
+        public async Task<(int Code, string Lines)> RunAgain()
+        {
+            await End();
+            _process = ChildProcess.Start("BloomCoin.Shop", Settings, _folder.FullName);
+            return await _process.ExitAndLines();
         }
 
         /// <summary>Starts the shop again if it was killed.</summary>
