@@ -172,8 +172,11 @@ public sealed record NetworkDefinition(
     /// <exception cref="FormatException">The file is not a valid definition. The message names the field and what is accepted.</exception>
     public static NetworkDefinition Parse(ReadOnlySpan<byte> json) => NetworkFile.Read(json);
 
-    /// <summary>Returns the definition file.</summary>
+    /// <summary>Returns the definition file with all that nodes need.</summary>
     public string ToJson() => NetworkFile.Write(this);
+
+    /// <summary>Returns the definition file with each <see cref="SealerChange.IsAmendment"/>, which verifiers of receipts need.</summary>
+    public string ToMarkedJson() => NetworkFile.Write(this, marksAmendments: true);
 
     private void AppendCoins(IncrementalHash hash, ulong reward)
     {
@@ -210,6 +213,9 @@ public sealed record SealerChange(int Height, IReadOnlyList<Hash256> Sealers)
     /// The hash of the block before that height, which the operators declare final; null if the sealers hand over by their votes.
     /// </summary>
     public Hash256? Parent { get; init; }
+
+    /// <summary>Whether the file says that <see cref="Parent"/> is an amendment's block, and so no repair. Nodes ignore it.</summary>
+    public bool IsAmendment { get; init; }
 
     /// <summary>The amendment that has added this entry; null if the file has it.</summary>
     internal AmendmentProof? Proof { get; init; }

@@ -52,7 +52,7 @@ internal static class NetworkFile
         }
     }
 
-    public static string Write(NetworkDefinition definition) => JsonSerializer.Serialize(
+    public static string Write(NetworkDefinition definition, bool marksAmendments = false) => JsonSerializer.Serialize(
         new WrittenDefinition(
             definition.Name,
             definition.GenesisTime,
@@ -66,18 +66,20 @@ internal static class NetworkFile
             definition.Allocations.Count == 0 ? null : [.. definition.Allocations.Select(output => new WrittenAllocation(output.Address.ToString(), ToCoins(output.Amount)!.Value))],
             definition.IdleTime,
             definition.Symbol == NetworkDefinition.DefaultSymbol ? null : definition.Symbol,
-            definition.Changes.Count == 0 ? null : [.. definition.Changes.Select((change, i) => Written(change, i == 0 ? definition.Sealers : definition.Changes[i - 1].Sealers))],
+            definition.Changes.Count == 0 ? null : [.. definition.Changes.Select((change, i) =>
+                Written(change, i == 0 ? definition.Sealers : definition.Changes[i - 1].Sealers, marksAmendments))],
             definition.Seeds.Count == 0 ? null : definition.Seeds),
         WrittenContext.Default.WrittenDefinition) + "\n";
 
     /// <summary>Returns an entry of <c>changes</c>. One that changes something else does not repeat the same sealers.</summary>
-    private static WrittenChange Written(SealerChange change, IReadOnlyList<Hash256> before) => new(
+    private static WrittenChange Written(SealerChange change, IReadOnlyList<Hash256> before, bool marksAmendments) => new(
         change.Height,
         change is not { Reward: null, Quorum: null, FeeRate: null, Parent: null } && change.Sealers.SequenceEqual(before)
             ? null
             : ToText(change.Sealers),
         change.Quorum,
         change.Parent?.ToString(),
+        marksAmendments && change.IsAmendment ? true : null,
         ToCoins(change.Reward),
         change.FeeRate);
 
@@ -120,7 +122,7 @@ internal static class NetworkFile
         foreach (var (entry, field) in ReadList(list, "changes"))
         {
             var path = field + ".";
-            var fields = new Fields(entry, path, ["height"], Changeable);
+            var fields = new Fields(entry, path, ["height"], [.. Changeable, "amendment"]);
             var least = changes.Count == 0 ? 2 : changes[^1].Height + 1L;
             var height = ReadNumber(fields["height"], $"{path}height", least, int.MaxValue, "heights above 1, in ascending order");
             if (!Changeable.Any(fields.Has))
@@ -131,6 +133,9 @@ internal static class NetworkFile
                 Reward = ReadReward(fields, path),
                 Quorum = ReadQuorum(fields, path, sealers.Length),
                 FeeRate = ReadFeeRate(fields, path),
+                IsAmendment = fields.Has("amendment") && (fields["amendment"].ValueKind == JsonValueKind.True && fields.Has("parent")
+                    ? true
+                    : throw Wrong($"{path}amendment", fields["amendment"], "true, beside parent")),
                 Parent = !fields.Has("parent") ? null : Hash256.Parse(
                     ReadText(
                         fields["parent"], $"{path}parent", text => Hash256.TryParse(text, out _), "a block hash in 64 hexadecimal digits")),
@@ -321,7 +326,8 @@ internal sealed record WrittenDefinition(
 internal sealed record WrittenAllocation(string Address, decimal Amount);
 
 /// <summary>An entry of <c>changes</c> in the definition file.</summary>
-internal sealed record WrittenChange(int Height, string[]? Sealers, int? Quorum, string? Parent, decimal? Reward, ulong? FeeRate);
+internal sealed record WrittenChange(
+    int Height, string[]? Sealers, int? Quorum, string? Parent, bool? Amendment, decimal? Reward, ulong? FeeRate);
 
 [JsonSerializable(typeof(WrittenDefinition))]
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull, WriteIndented = true)]

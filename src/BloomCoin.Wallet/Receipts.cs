@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
+using System.Text;
 using System.Text.Json;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
@@ -27,6 +28,9 @@ public static class Receipts
 
     /// <summary>The most amendments of a receipt.</summary>
     private const int MaxAmendments = 10_000;
+
+    /// <summary>More values than a receipt has. They are counted before they are parsed, because each costs memory.</summary>
+    private const int MaxValues = 2 * (MaxHeaders + MaxAmendments);
 
     /// <summary>Also reads the names that JsonSerializer gave the fields of a receipt of version 0.3.0.</summary>
     private static readonly ApiJson InAnyCase =
@@ -67,8 +71,14 @@ public static class Receipts
         if (file.Length > MaxFileLength) return false;
         try
         {
+            Require(file.AsSpan().Count((byte)',') <= MaxValues, $"it has more than {MaxValues} values");
             using var text = new StreamReader(new MemoryStream(file));
-            var read = JsonSerializer.Deserialize(text.ReadToEnd(), InAnyCase.Receipt) ?? throw new JsonException();
+            text.Peek();   // detects the encoding
+            var start = file.AsSpan().StartsWith(text.CurrentEncoding.Preamble) ? text.CurrentEncoding.Preamble.Length : 0;
+            Require(file.Length <= MaxFileLength / 2 || text.CurrentEncoding is not UTF8Encoding, "it is longer than any receipt");
+            using var json = Encoding.CreateTranscodingStream(
+                new MemoryStream(file, start, file.Length - start), text.CurrentEncoding, Encoding.UTF8);
+            var read = JsonSerializer.Deserialize(json, InAnyCase.Receipt) ?? throw new JsonException();
             _ = Decode(read);
             (receipt, fault) = (read, null);
             return true;
@@ -85,18 +95,21 @@ public static class Receipts
         }
     }
 
-    /// <summary>Verifies a receipt that may come from anybody.</summary>
+    /// <summary>Verifies a receipt that may come from anybody. Returns false also if a repair of the network may have undone it.</summary>
     /// <param name="receipt">The receipt.</param>
     /// <param name="network">The network, from a definition that you trust: see <see cref="NetworkName.Read"/>.</param>
-    /// <param name="proof">What the receipt proves.</param>
+    /// <param name="proof">What the receipt proves. After false it is null, unless it has <see cref="ReceiptProof.RestartedAt"/>.</param>
     /// <param name="fault">Why it proves nothing.</param>
     public static bool TryVerify(
         this Receipt receipt, ChainParameters network, [NotNullWhen(true)] out ReceiptProof? proof, [NotNullWhen(false)] out string? fault)
     {
         try
         {
-            (proof, fault) = (Verify(receipt, network), null);
-            return true;
+            proof = Verify(receipt, network);
+            fault = proof.RestartedAt is not { } height ? null
+                : $"the entry with parent at height {height} may have undone its block: ask a node with bloom tx {proof.Transaction.Id}. "
+                    + "If that entry is an amendment, use a definition from bloom network export, which says so";
+            return fault is null;
         }
         catch (FormatException wrong)
         {
@@ -144,10 +157,8 @@ public static class Receipts
             RestartedAt = definition!.Changes.FirstOrDefault(entry => entry.Height - 1 > receipt.Height && MayBeRepair(entry))?.Height,
         };
 
-        // A file has no proofs. But a repair always names the quorum, and an amendment only if it changes the list.
-        bool MayBeRepair(SealerChange entry) => entry.Parent is not null && definition!.Amendments.All(proof => proof.Block != entry.Parent)
-            && (entry.Quorum is not null || !entry.Sealers.SequenceEqual(definition.SealersAt(entry.Height - 1))
-                || (entry is { Reward: null, FeeRate: null } && definition.Members is null));
+        bool MayBeRepair(SealerChange entry) =>
+            entry is { Parent: not null, IsAmendment: false } && definition!.Amendments.All(proof => proof.Block != entry.Parent);
     }
 
     /// <summary>Completes a trusted definition by the amendments of a receipt.</summary>
@@ -243,8 +254,8 @@ public sealed record ReceiptProof(Transaction Transaction, int Height, DateTimeO
     public int? ReplacedAt { get; init; }
 
     /// <summary>
-    /// The height of an entry whose <c>parent</c> is above the receipt's last header; null if there is none that can be a repair. If
-    /// the operators have written it, the receipt may be from the branch that lost. Only a node can tell.
+    /// The height of a repair whose <c>parent</c> is above the receipt's last header; null if the receipt is verified. The votes are
+    /// valid, but their block may be on the branch that lost. Only a node can tell.
     /// </summary>
     public int? RestartedAt { get; init; }
 }

@@ -197,6 +197,8 @@ public sealed class NetworkDefinitionTests
     [InlineData("\"reward\": 0, \"allocations\": [{ \"address\": \"KEY\" }]", "allocations[0].amount is missing")]
     [InlineData("\"reward\": 0, \"allocations\": [{ \"address\": \"OFF\", \"amount\": 1 }]", "is nobody's address: it is mistyped, or the hash of something else (no point of the curve)")]
     [InlineData("\"reward\": 0, \"allocations\": [FIVE]", "allocations = 90000000.00000001 coins together; accepted: at most 90000000")]
+    [InlineData("\"changes\": [{ \"height\": 10, \"reward\": 1, \"amendment\": true }]",
+        "changes[0].amendment = true; accepted: true, beside parent")]
     [InlineData("\"changes\": [{ \"height\": 10 }]", "changes[0] changes nothing; accepted: sealers, reward, quorum, parent, feeRate")]
     [InlineData("\"changes\": [{ \"height\": 10, \"reward\": 1001 }]", "changes[0].reward = 1001; accepted: 0 to 1000 coins")]
     public void A_mistake_about_coins_is_named(string fields, string expected)

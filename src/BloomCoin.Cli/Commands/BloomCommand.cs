@@ -28,9 +28,10 @@ public static class BloomCommand
           0    success
           1    rejected or not found: an invalid block or transaction, insufficient funds, a file that does not match
                the node's chain, an unreachable peer, an unknown block, no phases, no such peer or ban
-          2    an invalid command line or token, a node that does not answer, a file or output that cannot be read or written
+          2    an invalid command line or token, a node that does not answer, a balance or history from a node that
+               is not current, a file or output that cannot be read or written
           3    done, but the output could not be written: do not repeat a payment; standard error names it
-          4    a payment with --id is sent but not final yet, or a change approved but not adopted yet: repeat the command
+          4    a payment with --no-wait is not final yet, or a change approved but not adopted yet: repeat the command
           130  stopped with Ctrl+C
         """;
 

@@ -131,7 +131,7 @@ public static class ExitCode
     /// <summary>The command has changed something, such as sent a payment, but its output could not be written.</summary>
     public const int Unreported = 3;
 
-    /// <summary>A payment with an id is not final yet, or an approved change not adopted. The same command continues to wait.</summary>
+    /// <summary>A payment that can be repeated is not final yet, or an approved change not adopted. The same command continues to wait.</summary>
     public const int NotFinal = 4;
 
     /// <summary>128 + SIGINT, the convention for a program that was stopped with Ctrl+C.</summary>

@@ -13,6 +13,9 @@ internal sealed class NodeLag
 
     public string? Reason { get; set; }
 
+    /// <summary>The reason in the last answer that had one, although a later answer may be from a node that is current.</summary>
+    public string? AnyReason { get; private set; }
+
     public void Read(HttpResponseMessage answer)
     {
         var isBehind = answer.Headers.TryGetValues(Header, out var values);
@@ -21,5 +24,6 @@ internal sealed class NodeLag
         Reason = !isBehind ? null
             : answer.Headers.TryGetValues("Bloom-Behind-Reason", out var reasons) ? reasons.First()
             : FormattableString.Invariant($"the node is at least {blocks} blocks behind");
+        AnyReason = Reason ?? AnyReason;
     }
 }

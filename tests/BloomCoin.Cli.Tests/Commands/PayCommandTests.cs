@@ -77,22 +77,29 @@ public sealed class PayCommandTests : IDisposable
             _app.Output);
     }
 
-    [Theory, InlineData(5u, 60), InlineData(12u, 120)]
-    public async Task The_wait_for_finality_lasts_a_minute_or_until_a_block_is_overdue(uint blockTime, int seconds)
+    [Theory, InlineData(false), InlineData(true)]   // as at a node that is cut off
+    public async Task A_payment_or_a_table_that_does_not_become_final_is_awaited_for_as_long_as_it_takes(bool isTable)
     {
-        _app.Network = ChainParameters.Sealed(NetworkDefinition.Devnet with { Name = "slow", BlockTime = blockTime });
         _node.Own(_key.Address, 5 * Bloom);
-        var start = _app.Time.GetUtcNow();
-        await _app.RunInTime("pay", KeyPath, $"{TestBlocks.Bob}", "1.5");
-        Assert.Equal("no", _app.Fact("final"));
-        Assert.InRange((_app.Time.GetUtcNow() - start).TotalSeconds, seconds, seconds + 30);   // on the command's own clock
+        await File.WriteAllTextAsync(_app.PathOf("payees.csv"), $"{TestBlocks.Bob},1.5\n");
+        var late = _app.Time.GetUtcNow().AddMinutes(3);
+        var paying = isTable ? _app.Run("pay", KeyPath, "--file", _app.PathOf("payees.csv"), "--yes") : Start("1.5");
+        await Advance(_app, () => paying.IsCompleted || _app.Time.GetUtcNow() > late);
+        Assert.Equal((false, null), (paying.IsCompleted, _app.Fact("txid")));
+        var sent = Assert.Single(_node.Waiting);
+        AssertError($"{sent.Id} is sent: waiting until it is final");
+
+        Mine(sent);
+        await Advance(_app, () => paying.IsCompleted);
+        Assert.Equal((0, "yes"), (await paying, _app.Fact("final")));
+        Assert.DoesNotContain("before", _app.Output, StringComparison.Ordinal);   // the second part of the wait is no repetition
     }
 
     [Fact]
     public async Task Blanks_around_an_amount_and_an_address_do_not_matter()
     {
         _node.Own(_key.Address, 5 * Bloom);
-        var paying = _app.Run("pay", KeyPath, $" {TestBlocks.Bob} ", "1.5 ");
+        var paying = _app.Run("pay", KeyPath, $" {TestBlocks.Bob} ", "1.5 ", "--no-wait");
         await Advance(_app, () => paying.IsCompleted);
         Assert.Equal(0, await paying);
         Assert.Equal("1.50000000 BLOOM", _app.Fact("amount"));
@@ -128,7 +135,7 @@ public sealed class PayCommandTests : IDisposable
         var confirmed = 1;
         _node.Confirm = _ => new Confirmations(confirmed, 3);
         var paying = Start("1", "--wait");
-        await _app.WaitForLines(9);
+        await Advance(_app, () => _node.Waiting.Count > 0);
         Mine(Assert.Single(_node.Waiting));
         await Poll(3);
         Assert.False(paying.IsCompleted);   // one of three sealers could undo it
@@ -149,8 +156,8 @@ public sealed class PayCommandTests : IDisposable
     public async Task Who_waits_for_a_payment_is_told_each_new_reason_once()
     {
         _node.Own(_key.Address, 5 * Bloom);
-        var paying = Pay("1", "--wait");
-        await _app.WaitForLines(9);
+        var paying = Start("1");
+        await Advance(_app, () => _app.Error.Contains("is sent", StringComparison.Ordinal));
         foreach (var reason in (string[])["2 of 3 sealers must run", "", "a peer is missing for 30 s", "a peer is missing for 31 s", "the database does not answer\nthe clock is late"])
         {
             _app.Reasons = reason;
@@ -158,11 +165,13 @@ public sealed class PayCommandTests : IDisposable
             await Advance(_app, () => _app.HealthChecks >= thrice);
         }
 
-        Mine(Assert.Single(_node.Waiting));
+        var sent = Assert.Single(_node.Waiting);
+        Mine(sent);
         await Advance(_app, () => paying.IsCompleted);
         Assert.Equal(0, await paying);
         Assert.Equal(
-            """
+            $"""
+            bloom: {sent.Id} is sent: waiting until it is final
             bloom: still waiting: 2 of 3 sealers must run
             bloom: still waiting: a peer is missing for 30 s
             bloom: still waiting: the database does not answer; the clock is late
@@ -298,7 +307,7 @@ public sealed class PayCommandTests : IDisposable
         await Task.WhenAll(Enumerable.Range(0, 10).Select(async _ =>
         {
             using var app = new TestApp(_node);   // with a clock of its own, on which the others' pauses take no time
-            Assert.Equal(0, await app.RunInTime("pay", KeyPath, TestBlocks.Bob.ToString(), "2"));
+            Assert.Equal(0, await app.RunInTime("pay", KeyPath, TestBlocks.Bob.ToString(), "2", "--no-wait"));
         }));
         Assert.Equal(10, _node.Waiting.Count);
         Assert.Equal(20 * Bloom, _node.Waiting.SelectMany(sent => sent.Outputs).Where(output => output.Address == TestBlocks.Bob).Aggregate(0ul, (sum, output) => sum + output.Amount));
@@ -317,7 +326,7 @@ public sealed class PayCommandTests : IDisposable
         AssertError("0 spendable outputs hold 0.00000000 coins, and 4.00000000 are needed, the fee included; 3.99999804 coins can be spent after the next block");
 
         using var app = new TestApp(_node);
-        var paying = app.Run("pay", KeyPath, TestBlocks.Bob.ToString(), "1");
+        var paying = app.Run("pay", KeyPath, TestBlocks.Bob.ToString(), "1", "--no-wait");
         await Advance(app, () => app.Error.Length > 0);
         Assert.Equal("bloom: too many unconfirmed payments in a row: waiting for the next block", app.Error.TrimEnd());
         Assert.Single(_node.Waiting);
@@ -361,7 +370,7 @@ public sealed class PayCommandTests : IDisposable
             _node.Add(TestBlocks.On(Chain[^1], 1, transaction).Bytes.ToArray());
             return new(transaction.Id, SubmitOutcome.Confirmed, 0, "", Height: 10);
         };
-        Assert.Equal(0, await Pay("1"));
+        Assert.Equal(0, await _app.RunInTime("pay", KeyPath, $"{TestBlocks.Bob}", "1"));
         Assert.Equal("in block 10", _app.Fact("state"));
     }
 
@@ -421,10 +430,10 @@ public sealed class PayCommandTests : IDisposable
         AssertError($"cannot use {KeyPath}: others may read or write it; make it yours alone with: chmod 600 {KeyPath}");
     }
 
-    /// <summary>Pays, and lets the time pass for which the command waits.</summary>
+    /// <summary>Pays without waiting for a block, and lets the time of the command's pauses pass.</summary>
     private async Task<int> Pay(string amount, params string[] options)
     {
-        var paying = Start(amount, options);
+        var paying = Start(amount, [.. options, "--no-wait"]);
         await Advance(_app, () => paying.IsCompleted);
         return await paying;
     }

@@ -87,8 +87,8 @@ public sealed class PayOnceTests : IDisposable
         File.CreateSymbolicLink(_app.PathOf("one/two/t"), "../../payees.csv");
         foreach (var (key, table) in ((string, string)[])[("short/k", "short/t"), ("my.key", "payees.csv")])
         {
-            Assert.Equal(4, await _app.RunInTime("pay", _app.PathOf(key), $"{TestBlocks.Bob}", "1", "--id", "r"));
-            Assert.Equal(0, await _app.RunInTime("pay", _app.PathOf(key), "--file", _app.PathOf(table), "--yes"));
+            Assert.Equal(4, await _app.RunInTime("pay", _app.PathOf(key), $"{TestBlocks.Bob}", "1", "--id", "r", "--no-wait"));
+            Assert.Equal(4, await _app.RunInTime("pay", _app.PathOf(key), "--file", _app.PathOf(table), "--yes", "--no-wait"));
         }
 
         Assert.Equal(2, Payments);
@@ -101,13 +101,13 @@ public sealed class PayOnceTests : IDisposable
         var (key, table) = (_app.PathOf("k"), _app.PathOf("t"));
         await File.WriteAllTextAsync(table, $"{TestBlocks.Bob},2\n");
         await Pay("1", "--id", "r", "--journal", $"{key}.journal");
-        await _app.RunInTime("pay", KeyPath, "--file", table, "--yes");
+        await _app.RunInTime("pay", KeyPath, "--file", table, "--yes", "--no-wait");
         File.Move(table, _app.PathOf("payees.csv"));
         File.CreateSymbolicLink(table, "payees.csv");
         File.CreateSymbolicLink(key, "my.key");
 
-        Assert.Equal(4, await _app.RunInTime("pay", key, $"{TestBlocks.Bob}", "1", "--id", "r"));
-        Assert.Equal(0, await _app.RunInTime("pay", key, "--file", table, "--yes"));
+        Assert.Equal(4, await _app.RunInTime("pay", key, $"{TestBlocks.Bob}", "1", "--id", "r", "--no-wait"));
+        Assert.Equal(4, await _app.RunInTime("pay", key, "--file", table, "--yes", "--no-wait"));
         Assert.Equal(2, Payments);
     }
 
@@ -117,7 +117,7 @@ public sealed class PayOnceTests : IDisposable
         bool isCopied, int code, int payments, string said)
     {
         var link = File.CreateSymbolicLink(_app.PathOf("hot.key"), "my.key");
-        string[] pay = ["pay", link.FullName, $"{TestBlocks.Bob}", "10", "--id", "r-1"];
+        string[] pay = ["pay", link.FullName, $"{TestBlocks.Bob}", "10", "--id", "r-1", "--no-wait"];
         Assert.Equal(4, await _app.RunInTime(pay));
 
         using var next = PrivateKey.Generate();
@@ -166,7 +166,7 @@ public sealed class PayOnceTests : IDisposable
         Assert.Contains("bloom: nothing was sent within 60 s: too many unconfirmed payments in a row", _app.Error, StringComparison.Ordinal);
 
         using var stop = new CancellationTokenSource();
-        var waiting = _app.Run(stop.Token, "pay", KeyPath, $"{TestBlocks.Bob}", "1", "--wait");
+        var waiting = _app.Run(stop.Token, "pay", KeyPath, $"{TestBlocks.Bob}", "1");
         await _app.Time.SkipPauses(until: () => waiting.IsCompleted || _app.Time.GetUtcNow() > begun.AddSeconds(130));
         await stop.CancelAsync();
         Assert.Equal(130, await waiting);
@@ -177,7 +177,7 @@ public sealed class PayOnceTests : IDisposable
     {
         using var payee = PrivateKey.Generate();
         KeyFile.Create(_app.PathOf("payee.key"), payee);
-        Assert.Equal(0, await _app.RunInTime("pay", KeyPath, _app.PathOf("payee.key"), "1"));
+        Assert.Equal(0, await _app.RunInTime("pay", KeyPath, _app.PathOf("payee.key"), "1", "--no-wait"));
         Assert.Equal(payee.Address, Assert.Single(_node.Waiting).Outputs[0].Address);
 
         Assert.Equal(0, await _app.Run("pay", KeyPath, KeyPath, "1", "--reference", "INV-1", "--dry-run"));
@@ -193,6 +193,7 @@ public sealed class PayOnceTests : IDisposable
     }
 
     [Theory, InlineData("--id", ""), InlineData("--journal", "file"), InlineData("--id", "a", "--dry-run")]
+    [InlineData("--wait")]
     [InlineData("--id", "\r"), InlineData("--id", "a", "--journal", ""), InlineData("--reference", "tr\ufffdger")]
     public async Task An_id_or_a_reference_that_would_not_be_remembered_exits_2(params string[] options) =>
         Assert.Equal((2, 0), (await Pay("1", options), Payments));
@@ -252,5 +253,5 @@ public sealed class PayOnceTests : IDisposable
     }
 
     private Task<int> Pay(string amount, params string[] options) =>
-        _app.RunInTime(["pay", KeyPath, TestBlocks.Bob.ToString(), amount, .. options]);
+        _app.RunInTime(["pay", KeyPath, TestBlocks.Bob.ToString(), amount, "--no-wait", .. options]);
 }

@@ -11,6 +11,9 @@ public sealed class PayeesTests : IDisposable
 {
     private const ulong Bloom = 100_000_000;
 
+    /// <summary>The exit code of a table that is sent and not final. These tests do not wait for a block.</summary>
+    private const int Sent = 4;
+
     private static readonly Block[] Chain = TestBlocks.Chain(10);
 
     private readonly FakeNode _node = new([.. Chain.Select(block => block.Bytes.ToArray())]);
@@ -40,13 +43,13 @@ public sealed class PayeesTests : IDisposable
     public async Task Everybody_in_a_table_is_paid_by_one_transaction_and_nobody_twice()
     {
         _node.Own(_key.Address, 5 * Bloom);
-        Assert.Equal(0, await Pay("--yes"));
+        Assert.Equal(Sent, await Pay("--yes"));
         Assert.Equal(("2", "4.00000000 BLOOM", "0.00000276 BLOOM"), (_app.Fact("payees"), _app.Fact("amount"), _app.Fact("fee")));
         var outputs = Assert.Single(_node.Waiting).Outputs;
         Assert.Equal([150_000_000, 0, 250_000_000, 99_999_724], outputs.Select(output => output.Amount));
         Assert.Equal(["INV-42", null, null, null], PaymentReference.ReadAll(outputs));
 
-        Assert.Equal(0, await Pay("--yes"));
+        Assert.Equal(Sent, await Pay("--yes"));
         Assert.Equal(1, Payments);
         Assert.DoesNotContain("paid", _app.Output, StringComparison.Ordinal);
 
@@ -56,14 +59,14 @@ public sealed class PayeesTests : IDisposable
         Assert.Contains($"paid before: to pay everybody again, delete {Journal}", _app.Output, StringComparison.Ordinal);
     }
 
-    [Theory, InlineData("y", 0), InlineData("n", 1), InlineData("", 1)]
+    [Theory, InlineData("y", Sent), InlineData("n", 1), InlineData("", 1)]
     public async Task The_command_asks_before_it_pays(string answer, int code)
     {
         _node.Own(_key.Address, 5 * Bloom);
         _app.Input = new StringReader(answer);
         Assert.Equal(code, await Pay());
-        Assert.Equal(code == 0, Payments == 1);
-        Assert.Equal(code == 0, File.Exists(Journal));
+        Assert.Equal(code == Sent, Payments == 1);
+        Assert.Equal(code == Sent, File.Exists(Journal));
     }
 
     [Fact]
@@ -80,7 +83,7 @@ public sealed class PayeesTests : IDisposable
 
         await File.AppendAllTextAsync(Journal, "2 1 0100");   // as a crash can leave it
         _node.JudgeTransaction = _ => null;
-        Assert.Equal(0, await Pay("--yes"));
+        Assert.Equal(Sent, await Pay("--yes"));
         Assert.Equal((1, 1), (Payments, _node.Waiting.Count));
     }
 
@@ -92,7 +95,7 @@ public sealed class PayeesTests : IDisposable
         Assert.Equal(1, await Pay("--yes", "--fee-rate", "0"));
         Assert.Equal(isKept, File.Exists(Journal));
         _node.JudgeTransaction = _ => null;
-        Assert.Equal(0, await Pay("--yes"));
+        Assert.Equal(Sent, await Pay("--yes"));
         Assert.Single(_node.Waiting);
     }
 
@@ -111,7 +114,7 @@ public sealed class PayeesTests : IDisposable
             if (_node.Owned[_key.Address].Count == 0) _node.Own(_key.Address, 6 * Bloom);
             return new(transaction.Id, SubmitOutcome.Invalid, 6, "its coin is spent") { RivalHeight = 9 };
         };
-        Assert.Equal(0, await Pay("--yes"));
+        Assert.Equal(Sent, await Pay("--yes"));
         Assert.Equal(2, Payments);
         Assert.NotEqual(lost, Assert.Single(_node.Waiting).Id);
         Assert.Contains($"bloom: block 9 has another payment of the same coins instead of {lost}: paying again", _app.Error, StringComparison.Ordinal);
@@ -121,7 +124,7 @@ public sealed class PayeesTests : IDisposable
     public async Task A_table_that_has_changed_since_it_was_paid_is_refused()
     {
         _node.Own(_key.Address, 50 * Bloom);
-        Assert.Equal(0, await Pay("--yes"));
+        Assert.Equal(Sent, await Pay("--yes"));
         Save(("1.5", "INV-42"), ("2.5", ""), ("3.5", "new"));
         Assert.Equal(1, await Pay("--yes"));
         Assert.Equal(
@@ -167,7 +170,7 @@ public sealed class PayeesTests : IDisposable
     {
         _node.Own(_key.Address, 5 * Bloom);
         _app.Input = new StringReader("y");
-        Assert.Equal(0, await Pay("--json"));
+        Assert.Equal(Sent, await Pay("--json"));
         var paid = System.Text.Json.Nodes.JsonNode.Parse(_app.Output)!;
         Assert.Equal(
             ("sent", 2, 4 * Bloom, 276), ((string?)paid["state"], (int?)paid["payees"], (ulong?)paid["amount"], (int?)paid["fee"]));
@@ -179,7 +182,7 @@ public sealed class PayeesTests : IDisposable
     public async Task A_damaged_journal_is_refused_and_left_as_it_is()
     {
         _node.Own(_key.Address, 50 * Bloom);
-        Assert.Equal(0, await Pay("--yes"));
+        Assert.Equal(Sent, await Pay("--yes"));
         var damaged = (await File.ReadAllTextAsync(Journal))[..^3] + "\n";
         await File.WriteAllTextAsync(Journal, damaged);
         Assert.Equal((1, 1), (await Pay("--yes"), Payments));
@@ -194,7 +197,7 @@ public sealed class PayeesTests : IDisposable
         await File.WriteAllLinesAsync(Journal, [lines[0], $"payer {_key.Address}", $"network {TestBlocks.Genesis.Hash}", lines[3]]);
         File.Copy(Testing.RepositoryFile.Path("tests", "vectors", "table-0.2.0.csv"), Table, overwrite: true);
         _node.Own(_key.Address, 50 * Bloom);
-        Assert.Equal(0, await Pay());
+        Assert.Equal(Sent, await Pay());
         Assert.Equal($"0 2 {Convert.ToHexStringLower(Assert.Single(_node.Submitted).Bytes.Span)}", lines[3]);
     }
 
@@ -206,7 +209,7 @@ public sealed class PayeesTests : IDisposable
         Assert.Equal((2, 0, false), (await Pay("--yes"), Payments, File.Exists(Journal)));
         Assert.Matches("(?s)\"wallet\".*\"recipient\".*--address-column", _app.Error);
 
-        Assert.Equal(0, await Pay("--yes", "--address-column", "recipient"));
+        Assert.Equal(Sent, await Pay("--yes", "--address-column", "recipient"));
         Assert.Equal($"{TestBlocks.Bob}", $"{Assert.Single(_node.Waiting).Outputs[0].Address}");
         Assert.Equal((2, 1), (await Pay("--yes"), Payments));
         Assert.Contains("the same columns as before", _app.Error, StringComparison.Ordinal);
@@ -217,9 +220,9 @@ public sealed class PayeesTests : IDisposable
     {
         _node.Own(_key.Address, 50 * Bloom);
         Save(("2.5", "eur"));
-        Assert.Equal(0, await Pay("--yes"));
+        Assert.Equal(Sent, await Pay("--yes"));
         await File.WriteAllTextAsync(Table, $"{TestBlocks.Bob},2.5,eur\n");
-        Assert.Equal((0, 1), (await Pay("--yes"), Payments));
+        Assert.Equal((Sent, 1), (await Pay("--yes"), Payments));
         File.Delete(Journal);
         Assert.Equal((2, 1), (await Pay("--yes"), Payments));
     }
@@ -227,5 +230,6 @@ public sealed class PayeesTests : IDisposable
     private void Save(params (string Amount, string Reference)[] payees) => File.WriteAllText(
         Table, "address,amount,reference\n" + string.Concat(payees.Select(payee => $"{TestBlocks.Bob},{payee.Amount},{payee.Reference}\n")));
 
-    private Task<int> Pay(params string[] options) => _app.RunInTime(["pay", _app.PathOf("my.key"), "--file", Table, .. options]);
+    private Task<int> Pay(params string[] options) =>
+        _app.RunInTime(["pay", _app.PathOf("my.key"), "--file", Table, "--no-wait", .. options]);
 }

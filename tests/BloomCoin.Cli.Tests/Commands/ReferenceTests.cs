@@ -38,7 +38,7 @@ public sealed class ReferenceTests : IDisposable
         Assert.Equal($"bloom:{AddressText.Format(TestBlocks.Bob)}?reference=INV-42&network={Devnet}&amount=12.5", link);
 
         using var payer = new TestApp(_node);
-        Assert.Equal(0, await payer.RunInTime("pay", _app.PathOf("my.key"), link));
+        Assert.Equal(0, await payer.RunInTime("pay", _app.PathOf("my.key"), link, "--no-wait"));
         Assert.Equal(("12.50000000 BLOOM", "INV-42"), (payer.Fact("amount"), payer.Fact("reference")));
 
         using var reader = new TestApp(_node);
@@ -83,7 +83,7 @@ public sealed class ReferenceTests : IDisposable
         Assert.Equal(2, await _app.Run("pay", _app.PathOf("encrypted.key"), TestBlocks.Bob.ToString(), "1"));
         Assert.Equal($"bloom: cannot use {_app.PathOf("encrypted.key")}: it is encrypted, and its password is missing{Environment.NewLine}", _app.Error);
         _app.Input = new StringReader("secret\n");
-        Assert.Equal(0, await _app.RunInTime("pay", _app.PathOf("encrypted.key"), TestBlocks.Bob.ToString(), "1"));
+        Assert.Equal(0, await _app.RunInTime("pay", _app.PathOf("encrypted.key"), TestBlocks.Bob.ToString(), "1", "--no-wait"));
     }
 
     [Fact]

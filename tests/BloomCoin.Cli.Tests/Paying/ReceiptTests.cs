@@ -94,7 +94,7 @@ public sealed class ReceiptTests : IDisposable
     }
 
     [Fact]
-    public async Task A_receipt_that_parent_may_have_undone_is_not_plainly_final()
+    public async Task A_receipt_that_parent_may_have_undone_is_not_verified()
     {
         var own = BlockHeader.HashOf(Convert.FromHexString(Valid.Headers[^1]));
         Assert.True(Valid.TryVerify(ChainParameters.Sealed(Restarted(Valid.Height, own)), out var proof, out _));
@@ -103,33 +103,41 @@ public sealed class ReceiptTests : IDisposable
         Assert.Equal(1, await Verify(Vectors["receipt"]!.ToJsonString(), Restarted(Valid.Height, TestBlocks.Alice)));
         Assert.Contains($"its block {Valid.Height} was undone", _app.Error, StringComparison.Ordinal);
 
-        Assert.Equal(0, await Verify(Vectors["receipt"]!.ToJsonString(), Restarted(Valid.Height + 1, TestBlocks.Alice)));
-        Assert.EndsWith("unless it was undone later: see the warning", _app.Fact("state"), StringComparison.Ordinal);
-        Assert.Contains("may be on the branch that lost", _app.Fact("warning"), StringComparison.Ordinal);
+        Assert.Equal(1, await Verify(Vectors["receipt"]!.ToJsonString(), Restarted(Valid.Height + 1, TestBlocks.Alice)));
+        Assert.Empty(_app.Output);
+        Assert.Contains($"undone its block: ask a node with bloom tx {proof.Transaction.Id}", _app.Error, StringComparison.Ordinal);
 
         static NetworkDefinition Restarted(int height, Hash256 parent) =>
             Definition with { Changes = [new SealerChange(height + 1, Definition.Sealers) { Parent = parent }] };
     }
 
     [Fact]
-    public async Task An_amendment_that_keeps_the_sealers_casts_no_doubt_but_a_repair_with_the_same_change_does()
+    public async Task An_amendment_casts_no_doubt_but_a_repair_with_the_same_change_does()
     {
         var entry = new SealerChange(100, Definition.Sealers) { Parent = TestBlocks.Alice };
-        NetworkDefinition[] amended =
+        SealerChange[] entries =
         [
-            Definition with { Changes = [entry with { FeeRate = 5 }] },
-            Definition with { Changes = [entry with { Reward = 5 }] },
-            Definition with { Changes = [entry], Members = [TestBlocks.Bob] },
+            entry, entry with { FeeRate = 5 }, entry with { Reward = 5 }, entry with { Quorum = 2 },
+            entry with { Sealers = [.. Definition.Sealers.Skip(1), TestBlocks.Bob], Quorum = 2 },
         ];
-        foreach (var exported in amended)
+        foreach (var change in entries)
         {
+            var exported = Definition with { Changes = [change with { IsAmendment = true }] };
             Assert.Equal(0, await Verify(Vectors["receipt"]!.ToJsonString(), exported));
-            Assert.DoesNotContain("warning", _app.Output, StringComparison.Ordinal);
-            Assert.Equal(exported.Members is not null, _app.Error.Contains("restarts the votes at height 100", StringComparison.Ordinal));
-            var repaired = exported with { Changes = [exported.Changes[0] with { Quorum = 2 }] };
-            Assert.True(Valid.TryVerify(ChainParameters.Sealed(repaired), out var proof, out _));
-            Assert.Equal((100, null), (proof.RestartedAt, proof.ReplacedAt));
+            Assert.Empty(_app.Error);
+            Assert.False(Valid.TryVerify(ChainParameters.Sealed(Definition with { Changes = [change] }), out var proof, out _));
+            Assert.Equal(100, proof?.RestartedAt);
         }
+    }
+
+    [Theory, InlineData("utf-8"), InlineData("utf-16")]
+    public void A_false_receipt_with_a_million_values_is_refused_before_they_take_memory(string encoding)
+    {
+        var text = Encoding.GetEncoding(encoding);
+        byte[] file = [.. text.Preamble, .. text.GetBytes($"{{\"path\": [{string.Join(',', Enumerable.Repeat("\"a\"", 1_000_000))}]}}")];
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        Assert.False(Receipts.TryRead(file, out _, out _));
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, file.Length / 2);
     }
 
     [Fact, Trait("Needs", "Time")]
@@ -309,7 +317,7 @@ public sealed class ReceiptTests : IDisposable
     private async Task<int> Verify(string receipt, NetworkDefinition definition, Encoding? encoding = null)
     {
         await File.WriteAllTextAsync(_app.PathOf("receipt.json"), receipt, encoding ?? Encoding.ASCII);
-        await File.WriteAllTextAsync(_app.PathOf("network.json"), definition.ToJson());
+        await File.WriteAllTextAsync(_app.PathOf("network.json"), definition.ToMarkedJson());
         return await _app.Run("verify", _app.PathOf("receipt.json"), _app.PathOf("network.json"));
     }
 }

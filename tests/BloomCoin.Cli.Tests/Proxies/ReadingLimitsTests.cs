@@ -142,6 +142,21 @@ public sealed class ReadingLimitsTests(ProxiedNode node) : IClassFixture<Proxied
         Assert.Equal((2, 1), ((await proxy.Run(node.Prepare("tx TXID"))).Code, proxy.Requests.Count));
     }
 
+    [Theory, InlineData("balance BOB", 2), InlineData("balance BOB --json", 2), InlineData("history BOB", 2)]
+    [InlineData("history BOB --statement", 2), InlineData("history BOB --csv", 2), InlineData("tip", 0), InlineData("status", 0)]
+    public async Task No_figure_of_an_address_ends_with_0_if_one_answer_is_from_a_node_that_is_behind(string use, int expected)
+    {
+        using var proxy = new ScriptedProxy(async (number, uri, end) =>
+        {
+            var answer = await node.Http.GetAsync(uri.PathAndQuery, end);
+            if (number == 1) answer.Headers.Add("Bloom-Behind", "0");
+            return answer;
+        });
+        var (code, output, error) = await proxy.Run(node.Prepare(use));
+        Assert.Equal((expected, true), (code, output.Length > 0));
+        Assert.Equal(expected == 2, error.Contains("behind, so these figures may be wrong", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task A_sign_in_page_is_not_chosen_among_several_nodes()
     {

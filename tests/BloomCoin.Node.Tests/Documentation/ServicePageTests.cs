@@ -39,6 +39,7 @@ public sealed class ServicePageTests(PostgreSqlServer server, BuiltService servi
         await using var second = StartReplica(urls[1]);
         await Eventually.True("the first orders are booked", async () => await Count("books") >= 25);
         await Task.WhenAll(cluster.Silos.Select(silo => silo.Node.Kill()));
+        var earlier = first.Output.Count;
         await Order(payees[(Orders / 2)..]);   // so orders are open during the outage, however far the replicas have come
 
         // One replica is replaced during the outage, which lasts until the retries of the other one's calls have ended.
@@ -46,7 +47,8 @@ public sealed class ServicePageTests(PostgreSqlServer server, BuiltService servi
         await second.Exit();
         await using var replacement = StartReplica(urls[1]);
         await replacement.Line("Application started");
-        await first.Line("A follower waits for the node");
+        await Eventually.True("the first replica waits, as a follower or still to check its network", () =>
+            first.Output.Skip(earlier).Any(line => line.Contains(" for the node", StringComparison.Ordinal)));
         foreach (var url in urls)
             await Eventually.Passes(async () => Assert.Equal(HttpStatusCode.ServiceUnavailable, await Status($"{url}/ready")));
         await Task.WhenAll(cluster.Silos.Select(silo => silo.Start()));

@@ -11,9 +11,9 @@ namespace BloomCoin.Node.Tests.Processes;
 /// <summary>Runs <c>bloom</c> as a process or inside the test process, or connects a client application.</summary>
 internal static class Bloom
 {
-    private const string Program = "cli/bloom", MayBeOutdated = "so its answers may be out of date";
+    private const string Program = "cli/bloom", MayBeOutdated = "so its answers may be out of date", MayBeWrong = "so these figures may be wrong";
 
-    private static readonly string[] PassingWarnings = [MayBeOutdated, "so its answers are out of date", "; trying again"];
+    private static readonly string[] PassingWarnings = [MayBeOutdated, MayBeWrong, "so its answers are out of date", "; trying again"];
 
     public static ChildProcess Launch(TestNode node, params string[] arguments) =>
         ChildProcess.Start(Program, At(node.Ports.HttpEndpoint, arguments), environment: [(NodeApi.TokenVariable, NodeProcess.Token)]);
@@ -26,8 +26,14 @@ internal static class Bloom
     }
 
     /// <summary>Removes the warnings about a starting, syncing, busy or cut-off node, so that a test can parse the output.</summary>
-    public static (int Code, string Line) WithoutLag((int Code, string Line) result) =>
-        (result.Code, string.Join('\n', result.Line.Split('\n').Where(line => !PassingWarnings.Any(line.Contains))));
+    /// <remarks>The figures of such a node count as a success, because tests read balances of chains that they have stopped.</remarks>
+    public static (int Code, string Line) WithoutLag((int Code, string Line) result) => (
+        result.Line.Contains(MayBeWrong, StringComparison.Ordinal) ? ExitCode.Done : result.Code,
+        string.Join('\n', result.Line.Split('\n').Where(line => !PassingWarnings.Any(line.Contains))));
+
+    /// <summary>Runs a command inside the test process, and keeps what it says about a node that is not current.</summary>
+    public static Task<(int Code, string Line)> RunWithLag(TestNode node, params string[] arguments) =>
+        Run(node.Ports.HttpEndpoint, NodeProcess.Token, typed: null, arguments);
 
     /// <summary>Runs a command inside the test process, and returns whether it warns that the node may not be current.</summary>
     public static Task<bool> WarnsOfLag(TestNode node, params string[] arguments) => Warns(node, MayBeOutdated, arguments);

@@ -4,7 +4,7 @@ using BloomCoin.Node.Tests.Processes;
 
 namespace BloomCoin.Node.Tests.Verbs;
 
-/// <summary>Pays from key 0 of the reference chain to key 1.</summary>
+/// <summary>Pays from key 0 of the reference chain to key 1. No block follows.</summary>
 internal sealed class Payer
 {
     private readonly TestNode _node;
@@ -24,5 +24,5 @@ internal sealed class Payer
 
     public Task<(int Code, string Line)> Try(params string[] options) => Bloom.Run(_node, Words(options));
 
-    private string[] Words(string[] options) => ["pay", _file, _recipient.ToString(), .. options];
+    private string[] Words(string[] options) => ["pay", _file, _recipient.ToString(), "--no-wait", .. options];
 }

@@ -43,7 +43,7 @@ public sealed class BehindTests
                 await Eventually.True($"the node answers {expected}", async () => await Observe() == expected);
 
                 // A script must not take the address for an empty one.
-                var (code, lines) = await Bloom.Run(node, "balance", new string('7', 64));
+                var (code, lines) = await Bloom.RunWithLag(node, "balance", new string('7', 64));
                 Assert.Equal((isTrusted ? 2 : 0, true), (code, lines.Contains("total", StringComparison.Ordinal)));
             }
             finally
@@ -119,7 +119,8 @@ public sealed class BehindTests
         var sealedAt = DateTimeOffset.Parse((await network.Seal(0, old)).Time!, CultureInfo.InvariantCulture);
         await network.AwaitFinal([0], old);
         Assert.False(await Bloom.WarnsOfLag(network[0], "tip"));   // the only sealer needs no peer
-        Assert.True(await Bloom.WarnsOfLag(network[1], "balance", $"{network.Files.Keys[1].Address}"));
+        Assert.Equal(2, (await Bloom.RunWithLag(network[1], "balance", $"{network.Files.Keys[1].Address}")).Code);
+        Assert.Equal(2, (await Bloom.RunWithLag(network[1], "history", $"{network.Files.Keys[1].Address}", "--statement")).Code);
         Assert.True(await Bloom.WarnsOfLag(network[1], "block", "99"));
         Assert.True(await Bloom.WarnsOfLag(network[1], "events", "--count", "1", "--after", $"{new EventPosition(Guid.NewGuid(), 0)}"));
         var unknown = await Assert.ThrowsAsync<NodeException>(() => api.Open($"transactions/{old.Id}", limit.Token));

@@ -10,9 +10,10 @@ namespace BloomCoin.Cli.Commands.Accounts;
 public static class BalanceCommand
 {
     private const string Description = """
-        Shows the balance of an address. All but two sums refer to the last block: the total, the part that the next block may spend, and the part that is not
-        mature yet. What a payment can spend now is "available": it includes pending payments and their change. "waiting" can be spent after the next block,
-        because it depends on too many pending payments.
+        Shows the balance of an address. All but two sums refer to the last block: the total, the part that the next block may spend, and
+        the part that is not mature yet. What a payment can spend now is "available": it includes pending payments and their change.
+        "waiting" can be spent after the next block, because it depends on too many pending payments. Ends with 2 if the node is not
+        current.
         """;
 
     private const string Example = "bloom balance 712c8d5eac95a29dcff0c000690d37ba7457f2e71b5e9f496a15131de618292b --unspent";
@@ -26,15 +27,10 @@ public static class BalanceCommand
         var unspent = new Option<bool>("--unspent") { Description = "List the unspent outputs too." };
         var json = new JsonOption();
         var command = new Verb("balance", Description, Example) { address, unspent, json };
-        command.SetAction((parsed, cancellation) => NodeCommand.Run(context, node, parsed, async api =>
+        command.SetAction((parsed, cancellation) => NodeCommand.ReadAccount(context, node, parsed, async api =>
         {
             var facts = await Read(context, api, parsed.GetValue(address), parsed.GetValue(unspent), cancellation);
-            var code = context.Show(facts, ApiJson.Indented.BalanceFacts, parsed.GetValue(json), BalanceText.WriteTo);
-
-            // A script must not take a paid address for an empty one.
-            return code == ExitCode.Done && facts.Available is null
-                ? context.End(ExitCode.Unusable, "the node is catching up, and cannot tell what is available; repeat the command later")
-                : code;
+            context.Show(facts, ApiJson.Indented.BalanceFacts, parsed.GetValue(json), BalanceText.WriteTo);
         }, cancellation));
         return command;
     }

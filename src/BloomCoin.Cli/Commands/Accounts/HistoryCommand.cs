@@ -18,6 +18,7 @@ public static class HistoryCommand
         Lists the transactions that paid an address or were paid by it: pending ones first, then newest first. "sent" is what others got,
         without change and fee. A pending one is "contested" if it can still be lost, because another transaction spends the same coins.
         --statement and --csv print a table for spreadsheets, with the balance after each row: of the whole history, or of a period.
+        Ends with 2 if the node is not current.
         """;
 
     private const string Example = "bloom history 712c8d5eac95a29dcff0c000690d37ba7457f2e71b5e9f496a15131de618292b --count 50";
@@ -52,7 +53,7 @@ public static class HistoryCommand
             if ((result.GetResult(from) ?? result.GetResult(to)) is not null && !result.GetValue(statement) && !result.GetValue(csv))
                 result.AddError("--from and --to need --statement or --csv");
         });
-        command.SetAction((parsed, cancellation) => NodeCommand.Run(context, node, parsed, async api =>
+        command.SetAction((parsed, cancellation) => NodeCommand.ReadAccount(context, node, parsed, async api =>
         {
             var path = $"addresses/{parsed.GetValue(address)}";
             if (parsed.GetValue(statement) || parsed.GetValue(csv))
@@ -60,11 +61,11 @@ public static class HistoryCommand
                 var route = $"{path}/{(parsed.GetValue(csv) ? "history" : "statement")}.csv";
                 var table = await new NodeTable(api.Reader, route, parsed.GetValue(from), parsed.GetValue(to)).Read(cancellation);
                 await context.Output.WriteAsync(table, CancellationToken.None);
-                return ExitCode.Done;
+                return;
             }
 
             var page = await ReadNewest(api, path, parsed.GetValue(count), cancellation);
-            return context.Show(page, ApiJson.Indented.HistoryPage, parsed.GetValue(json), WriteTo);
+            context.Show(page, ApiJson.Indented.HistoryPage, parsed.GetValue(json), WriteTo);
         }, cancellation));
         return command;
     }

@@ -121,8 +121,7 @@ internal static class ChangeNetwork
         NetworkDefinition file, NetworkFacts network, NodeApi node, CancellationToken cancellation)
     {
         if (network.Changes.All(change => change.Parent is null)) return file;
-        var adopted = await node.Find("network/amendments", ApiJson.Default.AmendmentsFacts, cancellation);   // 0.3.0 has none
-        var proofs = (adopted?.Proofs ?? []).Select(proof => AmendmentProof.Read(Convert.FromHexString(proof))).ToList();
+        var proofs = await ProposalSession.ReadProofs(node, cancellation);
         return AmendmentRules.Complete(file, proofs) is var complete && complete.Amendments.Count == proofs.Count ? complete : null;
     }
 
@@ -165,7 +164,7 @@ internal static class ChangeNetwork
     {
         try
         {
-            var json = Encoding.UTF8.GetBytes(definition.ToJson());
+            var json = Encoding.UTF8.GetBytes(definition.ToMarkedJson());
             var facts = NetworkFacts.Of(ChainParameters.Sealed(NetworkDefinition.Parse(json)));   // fails if a value is not valid
             Overwrite(path, json);
             return context.Report($"changed {path}", sheet => report(facts, sheet));

@@ -92,7 +92,7 @@ internal static class ProposalCommands
 
         var command = new Verb("export", Description, "bloom network export");
         command.SetAction((parsed, cancellation) => NodeCommand.Run(
-            context, node, parsed, async api => context.Show(await ProposalSession.ReadDefinition(api, cancellation)), cancellation));
+            context, node, parsed, async api => context.Show(await ProposalSession.Export(api, cancellation)), cancellation));
         return command;
     }
 

@@ -46,6 +46,24 @@ internal sealed class ProposalSession(
             ? file.GetRawText()
             : throw new NodeException($"there is no BloomCoin node at {node.Address}: its answer is no definition of a network");
 
+    /// <summary>Returns the proofs of the amendments that the node has adopted.</summary>
+    public static async Task<List<AmendmentProof>> ReadProofs(NodeApi node, CancellationToken cancellation) =>
+    [
+        .. (await node.Get("network/amendments", ApiJson.Default.AmendmentsFacts, cancellation)).Proofs
+            .Select(proof => AmendmentProof.Read(Convert.FromHexString(proof))),
+    ];
+
+    /// <summary>Returns the node's definition as a file that tells its amendments from repairs.</summary>
+    public static async Task<string> Export(NodeApi node, CancellationToken cancellation)
+    {
+        var file = await ReadDefinition(node, cancellation);
+        var definition = NetworkDefinition.Parse(Encoding.UTF8.GetBytes(file));
+        if (definition.Changes.All(entry => entry.Parent is null)) return file;
+        var proven = (await ReadProofs(node, cancellation)).Select(proof => (Hash256?)proof.Block).ToHashSet();
+        var entries = definition.Changes.Select(entry => entry with { IsAmendment = proven.Contains(entry.Parent) });
+        return (definition with { Changes = [.. entries] }).ToMarkedJson().TrimEnd();
+    }
+
     public int List(bool asJson) => context.Show(open, ApiJson.Indented.ProposalsFacts, asJson, (facts, sheet) =>
     {
         if (facts.Proposals.Count == 0) sheet.AddLine($"there are no open proposals");

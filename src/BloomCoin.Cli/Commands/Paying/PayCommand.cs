@@ -14,12 +14,11 @@ public sealed class PayCommand
     private const string Description = """
         Sends a payment: selects coins of the key, signs the transaction, submits it, and prints the txid, the fee and the change.
         Payments can be made at the same time, and small coins are joined first if there are too many. If another payment of the same
-        coins becomes final, the command pays again with other coins. It ends when the payment is final. Without --wait it ends after a
-        minute or ten block times, whichever is longer, and then prints "final no" or says that nothing was sent; on mainnet it waits a
-        second after sending. Only a payment without --id that has a rival is followed until a block decides.
+        coins becomes final, the command pays again with other coins. It ends with 0 when the payment is final, however long that takes.
+        Ctrl+C ends the wait, not the payment.
 
-        In a script, give each payment an --id, and repeat the command until it ends with 0: the same id is never paid twice, and the exit
-        code is 4 while the payment is sent but not final. If its fee has become too low, it is replaced with the same coins.
+        In a script, give each payment an --id, and repeat the command until it ends with 0: the same id is never paid twice. If its fee
+        has become too low, it is replaced with the same coins.
 
         With --file, the command pays everybody in a table with the columns address, amount and reference, saved as CSV. It says what it
         has read, and asks. Nobody is paid while a line has a fault, or while the table can be read in two ways. If the command is
@@ -74,9 +73,12 @@ public sealed class PayCommand
     private readonly Option<ulong?> _rate = FeeOption(
         "--fee-rate", "UNITS_PER_BYTE", "The fee in units per byte. [default: the network's, or 1]");
 
-    private readonly Option<bool> _wait = new("--wait")
+    private readonly Option<bool> _wait = new("--wait") { Description = "Wait until the payment is final, which is the default." };
+
+    private readonly Option<bool> _noWait = new("--no-wait")
     {
-        Description = "Wait until the payment is final. Ctrl+C ends the wait, not the payment.",
+        Description = "End as soon as the node has the payment, which can then still be lost. "
+            + "With --id or --file, the exit code is 4 until it is final.",
     };
 
     private readonly JsonOption _json = new();
@@ -91,7 +93,7 @@ public sealed class PayCommand
         var command = new Verb("pay", Description, Example)
         {
             pay._keyFile, pay._address, pay._amount, pay._reference, pay._id, pay._journal, pay._table, pay._columns.Address,
-            pay._columns.Amount, pay._columns.Ignored, pay._yes, pay._fee, pay._rate, pay._dryRun, pay._wait, pay._json,
+            pay._columns.Amount, pay._columns.Ignored, pay._yes, pay._fee, pay._rate, pay._dryRun, pay._wait, pay._noWait, pay._json,
         };
         command.Validators.Add(result =>
         {
@@ -129,6 +131,7 @@ public sealed class PayCommand
         var hasAddress = result.GetResult(_address) is { Tokens.Count: > 0 };
         return Has(_fee) && Has(_rate) ? "--fee and --fee-rate cannot be combined"
             : result.GetValue(_dryRun) && result.GetValue(_wait) ? "--dry-run and --wait cannot be combined"
+            : result.GetValue(_noWait) && result.GetValue(_wait) ? "--no-wait and --wait cannot be combined"
             : result.GetValue(_dryRun) && Has(_id) ? "--dry-run and --id cannot be combined: a dry run is not remembered"
             : Has(_journal) && !Has(_id) ? "--journal needs --id"
             : result.GetResult(_journal)?.Tokens is [{ Value: "" }] ? "--journal needs a file"
@@ -157,7 +160,7 @@ public sealed class PayCommand
                 : parsed.GetValue(_rate) is { } rate ? PaymentFee.PerByte(rate)
                 : (PaymentFee?)null;
             var options = new PayOptions(
-                fee, parsed.GetValue(_dryRun), parsed.GetValue(_yes), parsed.GetValue(_wait), parsed.GetValue(_json));
+                fee, parsed.GetValue(_dryRun), parsed.GetValue(_yes), !parsed.GetValue(_noWait), parsed.GetValue(_json));
             var journal = parsed.GetValue(_journal) is { } named ? new FileJournal(named) : KeyJournal.Of(path);
             return await NodeCommand.Run(context, node, parsed, api =>
             {

@@ -1,4 +1,3 @@
-using BloomCoin.Cli.Commands.Network;
 using BloomCoin.Keys;
 
 namespace BloomCoin.Cli.Commands.Paying;
@@ -18,41 +17,33 @@ internal sealed record PaySession(CommandContext Context, NodeApi Node, PrivateK
 
     public const string FeeNotAgreed = "nothing was sent: answer y to pay this fee, or add --yes";
 
-    /// <summary>The least wait for finality without --wait. With slow blocks, it lasts until a block is overdue.</summary>
-    private static readonly TimeSpan WaitForSealers = TimeSpan.FromMinutes(1);
-
-    /// <summary>The same on mainnet, whose blocks take minutes: the time in which the news of a rival would arrive.</summary>
-    private static readonly TimeSpan WaitForRivals = TimeSpan.FromSeconds(1);
+    /// <summary>How long the command waits for finality before it says so, and names the transaction.</summary>
+    private static readonly TimeSpan SilentWait = TimeSpan.FromSeconds(20);
 
     public BloomWallet OpenWallet(IPaymentJournal journal) => new(Node, Key, journal) { OnNote = Note };
 
     public void Note(string line) => Context.Error.WriteLine($"bloom: {line}");
 
-    public Task<NetworkFacts> GetNetwork(CancellationToken cancellation) => new HttpWalletNode(Node).ReadNetwork(cancellation);
-
-    /// <summary>Returns how long to wait for finality.</summary>
-    public TimeSpan WaitOn(NetworkFacts network) =>
-        Options.Waits ? Timeout.InfiniteTimeSpan
-        : network.Sealers is null ? WaitForRivals
-        : network.GetPace().Overdue is var overdue && overdue > WaitForSealers ? overdue
-        : WaitForSealers;
-
-    /// <summary>Sends an order, and goes on after the wallet's time limit if the user waits, or could not repeat the command.</summary>
+    /// <summary>Sends an order, and returns when it is final, or with --no-wait when the node has it.</summary>
     /// <param name="isRemembered">Whether the journal outlasts the command.</param>
-    public async Task<Payout> Send(
-        BloomWallet wallet, string id, WalletOrder order, TimeSpan wait, bool isRemembered, CancellationToken cancellation)
+    public async Task<Payout> Pay(BloomWallet wallet, string id, WalletOrder order, bool isRemembered, CancellationToken cancellation)
     {
-        UInt128 joinFee = 0;
-        for (var isFirst = true; ; isFirst = false)
+        var (wait, joinFee, isRepeated) = (Options.Waits ? SilentWait : TimeSpan.Zero, UInt128.Zero, true);
+        while (true)
         {
             try
             {
                 var payout = await wallet.Send(id, order, wait, cancellation);
-                return payout with { IsRepeated = payout.IsRepeated && isFirst, JoinFee = joinFee + payout.JoinFee };
+                (joinFee, isRepeated) = (joinFee + payout.JoinFee, isRepeated && payout.IsRepeated);
+                if (payout.IsFinal || !Options.Waits) return payout with { IsRepeated = isRepeated, JoinFee = joinFee };
+                Note($"{payout.Parts[^1].Transaction.Id} is sent: waiting until it is final");
+                wait = Timeout.InfiniteTimeSpan;
             }
             catch (PaymentException failure)
             {
-                joinFee += failure.JoinFee;
+                (joinFee, isRepeated) = (joinFee + failure.JoinFee, false);
+
+                // Without a journal, nobody could take an undecided payment up again.
                 if (failure.Failure == PaymentFailure.TimedOut && (Options.Waits || (!isRemembered && failure.Undecided is not null)))
                     continue;
                 if (joinFee > 0) Note($"joining coins has cost {Amount.Format(joinFee)} {Context.Symbol}, and they stay joined");

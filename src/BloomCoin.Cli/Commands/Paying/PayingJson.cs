@@ -59,7 +59,7 @@ internal sealed record SentPartFacts(string? Txid, string State, int? Height, st
 /// <param name="ReplacedAt">The height from which the definition has other sealers or another quorum; null if it has none.</param>
 internal sealed record VerifiedFacts(
     string Network, string Txid, int Height, string Time, IReadOnlyList<VerifiedPayeeFacts> Payees, IReadOnlyList<string> Sealers,
-    int? ReplacedAt, int? RestartedAt);
+    int? ReplacedAt);
 
 internal sealed record VerifiedPayeeFacts(string Address, ulong Amount, string? Reference);
 

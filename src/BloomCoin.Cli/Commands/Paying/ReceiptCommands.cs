@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.CommandLine;
 using System.Text.Json;
 using BloomCoin.Chain;
@@ -41,9 +40,9 @@ public static class ReceiptCommand
 public static class VerifyCommand
 {
     private const string Description = """
-        Verifies a receipt without a node, and prints who was paid how much, what for, and when. The payer's change is among the payees.
-        Ends with 1 and the reason if the receipt is false, and with 2 if the file cannot be read as a receipt. The same receipt can be
-        shown twice: compare its reference with your order.
+        Verifies a receipt without a node, and prints who was paid how much, what for, and when. A receipt does not show who paid, so the
+        payer's change is among the payees. Ends with 1 and the reason if the receipt is false or a repair of the network may have undone
+        it, and with 2 if the file cannot be read as a receipt. The same receipt can be shown twice: compare its reference with your order.
         """;
 
     private const string Example = "bloom verify receipt.json shop/network.json";
@@ -61,12 +60,14 @@ public static class VerifyCommand
 
     private static int Run(CommandContext context, string path, string definition, bool asJson)
     {
-        var content = new ArrayBufferWriter<byte>();
+        using var content = new MemoryStream();
         try
         {
+            // A pipe or a device has no length, and may have no end.
             using var file = File.OpenRead(path);
-            while (content.WrittenCount <= Receipts.MaxFileLength && file.Read(content.GetSpan(4096)) is > 0 and var read)
-                content.Advance(read);
+            var piece = new byte[1 << 16];
+            if (file.CanSeek) content.Capacity = (int)Math.Min(file.Length, Receipts.MaxFileLength + piece.Length);
+            while (content.Length <= Receipts.MaxFileLength && file.Read(piece) is > 0 and var read) content.Write(piece, 0, read);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
         {
@@ -75,33 +76,22 @@ public static class VerifyCommand
 
         var (network, unusable) = NetworkName.Read(definition);
         if (network is null) return context.End(ExitCode.Unusable, $"cannot use {definition}: {unusable ?? "there is no such file"}");
-        if (!Receipts.TryRead(content.WrittenSpan.ToArray(), out var receipt, out var fault))
+        var bytes = content.Length == content.Capacity ? content.GetBuffer() : content.ToArray();
+        if (!Receipts.TryRead(bytes, out var receipt, out var fault))
             return context.End(ExitCode.Unusable, $"cannot read {path}: {fault}; it may be damaged, so ask for the original file");
         if (!receipt.TryVerify(network, out var proof, out fault)) return context.End(ExitCode.Refused, $"{path} proves nothing: {fault}");
-
-        // Such an entry is usually an amendment of the members. But a repair that was written by hand looks the same.
-        if (proof.RestartedAt is null && network.Definition?.Changes.FirstOrDefault(entry =>
-            entry is { Parent: not null, Reward: null, FeeRate: null } && entry.Height - 1 > receipt.Height) is { } unclear)
-        {
-            context.Error.WriteLine($"bloom: warning: {DescribeRestart(unclear.Height)}");
-        }
 
         context.Symbol = network.Symbol;
         var facts = new VerifiedFacts(
             network.Name, proof.Transaction.Id.ToString(), proof.Height, UtcTime.Format(proof.Time),
             [.. proof.Payees.Select(payee => new VerifiedPayeeFacts(payee.Address.ToString(), payee.Amount, payee.Reference))],
-            [.. proof.Sealers.Select(key => key.ToString())], proof.ReplacedAt, proof.RestartedAt);
+            [.. proof.Sealers.Select(key => key.ToString())], proof.ReplacedAt);
         return context.Show(facts, PayingJson.Default.VerifiedFacts, asJson, Write);
     }
 
-    private static string DescribeRestart(int height) =>
-        FormattableString.Invariant($"the definition restarts the votes at height {height}. ")
-        + "An amendment undoes nothing, but after a repair this block may be on the branch that lost: ask a node with bloom tx";
-
     private static void Write(VerifiedFacts facts, FactSheet sheet)
     {
-        var doubt = facts.RestartedAt is null ? "" : ", unless it was undone later: see the warning";
-        sheet.Add("state", $"final, by the votes of {facts.Sealers.Count} sealers{doubt}");
+        sheet.Add("state", $"final, by the votes of {facts.Sealers.Count} sealers");
         sheet.Add("network", facts.Network);
         sheet.Add("txid", facts.Txid);
         sheet.Add("block", $"{facts.Height}");
@@ -112,7 +102,6 @@ public static class VerifyCommand
             if (payee.Reference is not null) sheet.Add("  reference", payee.Reference);
         }
 
-        if (facts.RestartedAt is { } restart) sheet.Add("warning", DescribeRestart(restart));
         if (facts.ReplacedAt is { } height)
             sheet.Add(
                 "warning",

@@ -21,11 +21,6 @@ internal sealed class SinglePayment(PaySession session, WalletOrder payee, strin
 
     private string Advice => id is null ? "check it with bloom tx before you pay again" : PaySession.Repeat;
 
-    /// <summary>
-    /// Scripts without --id have always had 0 for a payment that was sent, and might answer any other code by paying again.
-    /// </summary>
-    private int CodeWhileNotFinal => id is null ? ExitCode.Done : ExitCode.NotFinal;
-
     public async Task<int> Run(CancellationToken cancellation)
     {
         using var wallet = session.OpenWallet(id is null ? new MemoryJournal() : journal);
@@ -35,7 +30,7 @@ internal sealed class SinglePayment(PaySession session, WalletOrder payee, strin
                 session.Note("this pays the key's own address, which tills and shops do not count as a payment");
             if (_options.IsDry) return await DryRun(wallet, cancellation);
             if (!await session.IsFeeAgreed(_order, cancellation)) return _context.End(ExitCode.Refused, PaySession.FeeNotAgreed);
-            return _options.Waits && !_options.AsJson ? await PayAndWait(wallet, cancellation) : await Pay(wallet, cancellation);
+            return await Pay(wallet, cancellation);
         }
         catch (PaymentException failure)
         {
@@ -91,41 +86,20 @@ internal sealed class SinglePayment(PaySession session, WalletOrder payee, strin
 
     private async Task<int> Pay(BloomWallet wallet, CancellationToken cancellation)
     {
-        var network = await session.GetNetwork(cancellation);
-        var payout = await session.Send(wallet, _id, _order, session.WaitOn(network), isRemembered: id is not null, cancellation);
-        var txid = payout.Parts[0].Transaction.Id;
-        if (!payout.IsFinal && network.Sealers is not null)
-            session.Note($"{txid} is not final yet: {(id is null ? "see what becomes of it with bloom tx" : Advice)}");
-        Print(payout, $"{PaySession.VerbFor(payout)}: txid {txid}", sheet =>
+        var payout = await session.Pay(wallet, _id, _order, isRemembered: id is not null, cancellation);
+        var part = payout.Parts[0];
+        Print(payout, $"{PaySession.VerbFor(payout)}: txid {part.Transaction.Id}", sheet =>
         {
             Write(sheet, payout);
-            sheet.Add("final", payout.IsFinal ? "yes" : "no");
+            if (part.Block is { } block) sheet.Add("block", $"{block.Height}");
+            if (part.Block?.Confirmations is { } confirmations) confirmations.WriteTo(sheet);
+            else sheet.Add("final", payout.IsFinal ? "yes" : "no");
         });
-        return payout.IsFinal ? ExitCode.Done : CodeWhileNotFinal;
-    }
 
-    /// <summary>Prints the payment as soon as the node has it, and its block when it is final.</summary>
-    private async Task<int> PayAndWait(BloomWallet wallet, CancellationToken cancellation)
-    {
-        var payout = await session.Send(wallet, _id, _order, TimeSpan.Zero, isRemembered: id is not null, cancellation);
-        var sent = payout.Parts[0];
-        _context.Report($"{PaySession.VerbFor(payout)}: txid {sent.Transaction.Id}", sheet => Write(sheet, payout));
-        var isFinal = false;
-        var code = await NodeCommand.UntilStopped(_context, async stop =>
-        {
-            var final = await wallet.Send(_id, _order, Timeout.InfiniteTimeSpan, stop);
-            var paid = final.Parts[0];
-            isFinal = true;
-            return _context.Report(FormattableString.Invariant($"paid: txid {paid.Transaction.Id}, in block {paid.Block!.Height}"), sheet =>
-            {
-                if (paid.Transaction.Id != sent.Transaction.Id)
-                    Write(sheet, final with { JoinFee = payout.JoinFee + final.JoinFee });
-                sheet.Add("block", $"{paid.Block.Height}");
-                if (paid.Block.Confirmations is { } confirmations) confirmations.WriteTo(sheet);
-                else sheet.Add("final", "yes");
-            });
-        }, cancellation);
-        return isFinal ? code : CodeWhileNotFinal;   // the reader of the output has exited
+        // Without an id, a script that answered another code by repeating the command would pay again.
+        return payout.IsFinal || id is null
+            ? ExitCode.Done
+            : _context.End(ExitCode.NotFinal, $"{part.Transaction.Id} is not final yet: {PaySession.Repeat}");
     }
 
     private int Print(Payout payout, string? change, Action<FactSheet> asText) => _options.AsJson

@@ -23,7 +23,7 @@ internal sealed class TablePayment(PaySession session, string path, ColumnChoice
 
     public async Task<int> Run(CancellationToken cancellation)
     {
-        var network = await session.GetNetwork(cancellation);
+        var network = await new HttpWalletNode(session.Node).ReadNetwork(cancellation);
         if (TableFile.Read(_context, path, network.Symbol, columns) is not { } table) return ExitCode.Unusable;
         var isAmbiguous = table.Ambiguities.Count > 0;
         if (table.Faults.Count > table.Ambiguities.Count || table.Payees.Count == 0) return table.Refuse(_context, path);
@@ -34,7 +34,7 @@ internal sealed class TablePayment(PaySession session, string path, ColumnChoice
 
             // A payment that has begun settles the reading: the wallet continues it only with the same payees.
             if (isAmbiguous && (await wallet.ListTransactions(Id, cancellation)).Count == 0) return table.Refuse(_context, path);
-            return await Pay(wallet, table, network, cancellation);
+            return await Pay(wallet, table, cancellation);
         }
         catch (PaymentException failure) when (isAmbiguous && failure.Failure == PaymentFailure.OtherOrder)
         {
@@ -72,7 +72,7 @@ internal sealed class TablePayment(PaySession session, string path, ColumnChoice
         }
     }
 
-    private async Task<int> Pay(BloomWallet wallet, PayeeFile table, NetworkFacts network, CancellationToken cancellation)
+    private async Task<int> Pay(BloomWallet wallet, PayeeFile table, CancellationToken cancellation)
     {
         var order = new WalletOrder(table.Payees) { Fee = _options.Fee };
         var estimate = await wallet.Estimate(Id, order, cancellation);
@@ -96,8 +96,13 @@ internal sealed class TablePayment(PaySession session, string path, ColumnChoice
         }
 
         if (_options.IsDry) return EndDryRun(estimate);
-        var payout = await session.Send(wallet, Id, order, session.WaitOn(network), isRemembered: true, cancellation);
-        if (!payout.IsFinal && network.Sealers is not null) session.Note($"not all payments are final yet: {PaySession.Repeat}");
+        var payout = await session.Pay(wallet, Id, order, isRemembered: true, cancellation);
+        Print(payout);
+        return payout.IsFinal ? ExitCode.Done : _context.End(ExitCode.NotFinal, $"not all payments are final yet: {PaySession.Repeat}");
+    }
+
+    private int Print(Payout payout)
+    {
         var change = $"{PaySession.VerbFor(payout)}: all payees in {path}";
         if (_options.AsJson)
             return _context.Report(change, PaidFacts.Of(payout, session.Key.Address, isDry: false), PayingJson.Default.PaidFacts);
