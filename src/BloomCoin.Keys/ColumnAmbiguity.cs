@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using BloomCoin.Chain;
 
 namespace BloomCoin.Keys;
 
@@ -29,8 +30,9 @@ internal sealed partial class ColumnAmbiguity(PayeeColumns columns, AmountColumn
         var filled = rows.FindAll(row => row[column].Length > 0);
         if (filled.Count == 0) return null;
         var name = columns.WordsOf(column);
-        return FindAddresses(column, name, filled) ?? FindMark(column, name, filled)
-            ?? FindAmounts(column, name, filled) ?? FindCurrency(column, name, filled) ?? FindUnit(column);
+        return SayMarked(filled.Find(row => IsProof(row, column, name)), column) ?? FindAddresses(column, name, filled)
+            ?? FindMark(column, name, filled) ?? FindAmounts(column, name, filled) ?? FindCurrency(column, name, filled)
+            ?? FindUnit(column);
     }
 
     /// <summary>Returns the same for a line above the row of names.</summary>
@@ -48,17 +50,33 @@ internal sealed partial class ColumnAmbiguity(PayeeColumns columns, AmountColumn
             filled.Find(row => Address().IsMatch(row[column]) && !IsSame(row[column], row[columns.Address])),
             _ => $"{columns.Describe(columns.Address)} and {columns.Describe(column)} both have addresses: name the one to pay");
 
+    /// <summary>Returns whether a cell has the txid or the signature of a payment that was made.</summary>
+    /// <remarks>A txid looks like an address, and is refused as one until the payer has chosen the column of addresses.</remarks>
+    private bool IsProof(TableRow row, int column, string name)
+    {
+        var (cell, isOfTransaction) = (row[column], TransactionName().IsMatch(name));
+        if (!isOfTransaction && NoPayeeName().IsMatch(name)) return false;
+        return Signature().IsMatch(cell) || (Txid().IsMatch(cell) && !IsSame(cell, row[columns.Address])
+            && (isOfTransaction || (columns.Chosen.Contains(columns.Address) && !AddressText.TryParsePayee(cell, out _, out _))));
+    }
+
+    /// <remarks>Entries such as "yes" or a date mean nothing by themselves, so the name of their column decides.</remarks>
     private string? FindMark(int column, string name, List<TableRow> filled)
     {
-        var marked = PaidName().IsMatch(name) ? filled.Find(row => !No().IsMatch(row[column]) && !Open().IsMatch(row[column]))
+        var hasStates = StatusName().IsMatch(name)
+            || (columns.Names is not null && filled.TrueForAll(row => PaymentStates.IsAny(row[column])));
+        var marked = PaidName().IsMatch(name) ? filled.Find(row => !No().IsMatch(row[column]) && !PaymentStates.IsOpen(row[column]))
             : PayableName().IsMatch(name) ? rows.Find(row => !IsPayable(row[column]) && !IsSameAmount(row, column))
-            : StatusName().IsMatch(name) ? filled.Find(row => !IsPayable(row[column]))
-            : filled.Find(row => Closed().IsMatch(row[column]));
-        return Say(marked, row => $"\"{TableRow.Excerpt(row[column])}\" in {columns.Describe(column)} can mean that the row is not to "
-            + "be paid: delete such rows, or ignore the column to pay all rows");
+            : filled.Find(row => hasStates ? !IsPayable(row[column]) : PaymentStates.IsClosed(row[column]));
+        return SayMarked(marked, column);
 
-        static bool IsPayable(string cell) => Yes().IsMatch(cell) || Open().IsMatch(cell);
+        static bool IsPayable(string cell) => Yes().IsMatch(cell) || PaymentStates.IsOpen(cell);
     }
+
+    private string? SayMarked(TableRow? marked, int column) => Say(
+        marked,
+        row => $"\"{TableRow.Excerpt(row[column])}\" in {columns.Describe(column)} can mean that the row is not to be paid: "
+            + "delete such rows, or ignore the column to pay all rows");
 
     private string? FindAmounts(int column, string name, List<TableRow> filled)
     {
@@ -108,10 +126,18 @@ internal sealed partial class ColumnAmbiguity(PayeeColumns columns, AmountColumn
     [GeneratedRegex("^(0x)?[0-9a-f]{60,68}$|bloom:[0-9a-f]{30}", Options | RegexOptions.NonBacktracking)]
     private static partial Regex Address();
 
-    /// <summary>Matches the names of columns whose 64 digits are the payer's address, a token or a hash.</summary>
-    [GeneratedRegex(
-        @"\b(from|sender|source|payer|token|hash|sha256|checksum|txid|transaction|(order|invoice|tx) id)\b|^id$",
-        Options, Timeout.Infinite)]
+    [GeneratedRegex("^(0x)?[0-9a-f]{64}$", Options, Timeout.Infinite)]
+    private static partial Regex Txid();
+
+    /// <summary>Matches 64 or 65 bytes in hexadecimal digits, base58 or base64.</summary>
+    [GeneratedRegex("^((0x)?[0-9a-f]{128,130}|[0-9a-z]{86,88}|[0-9a-z+/]{86}==)$", Options, Timeout.Infinite)]
+    private static partial Regex Signature();
+
+    [GeneratedRegex(@"\b(tx|transaction)|\b(payment|payout|transfer) hash\b", Options, Timeout.Infinite)]
+    private static partial Regex TransactionName();
+
+    /// <summary>Matches the names of columns whose digits are the payer's address, a token or the hash of a document.</summary>
+    [GeneratedRegex(@"\b(from|sender|source|payer|token|hash|sha[0-9]+|checksum|(order|invoice) id)\b|^id$", Options, Timeout.Infinite)]
     private static partial Regex NoPayeeName();
 
     [GeneratedRegex(
@@ -151,16 +177,4 @@ internal sealed partial class ColumnAmbiguity(PayeeColumns columns, AmountColumn
 
     [GeneratedRegex("^(0+([.,]0+)?|n|no|false|-|n/a|none|null|nein|non|falsch)$", Options, Timeout.Infinite)]
     private static partial Regex No();
-
-    [GeneratedRegex(
-        "^(open|unpaid|not paid|due|overdue|outstanding|pending|new|ready|approved|active|payable|to ?do|to pay)$",
-        Options, Timeout.Infinite)]
-    private static partial Regex Open();
-
-    /// <summary>Matches what excludes a row in a column of any name.</summary>
-    [GeneratedRegex(
-        @"^((already )?paid( (on|already|out)\b.*| [0-9].*)?|sent|settled|cancell?ed|void|rejected|on hold|skip|(do not|don't) pay"
-        + "|not payable|bezahlt|payé|pagado)[.!]?$",
-        Options, Timeout.Infinite)]
-    private static partial Regex Closed();
 }

@@ -170,6 +170,8 @@ internal sealed partial class PayeeTableReader
     {
         payee = null;
         var (address, amount, reference, units) = (row[_columns.Address], row[_columns.Amount], row[_columns.Reference], 0ul);
+        if (!HasAddress(row) && row.Cells.Any(cell => Total().IsMatch(cell.Text)))
+            return "it looks like a total: delete the line, and compare the total with the sum that is shown before anybody is paid";
         if (address.Length == 0) return "the address is missing";
         if (!PaymentRequest.TryParse(address, out var request, out var fault))
             return $"{TableRow.Excerpt(address)} {TableRow.Excerpt(fault, maxLength: 300)}";
@@ -196,6 +198,9 @@ internal sealed partial class PayeeTableReader
     /// <summary>Matches an address or a link, mistyped or not, without a separator after it.</summary>
     [GeneratedRegex("^[^,;\t]*[0-9a-fA-F]{30}[^,;\t]*$", RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking)]
     private static partial Regex OnlyPayee();
+
+    [GeneratedRegex("(?i)^((grand )?total|sum):?$", RegexOptions.ExplicitCapture | RegexOptions.CultureInvariant, Timeout.Infinite)]
+    private static partial Regex Total();
 
     [GeneratedRegex(@"^([A-Z]{3,5}|\p{Sc})$", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex LikeCurrency();

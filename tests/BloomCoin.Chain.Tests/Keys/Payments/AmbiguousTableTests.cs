@@ -1,5 +1,6 @@
 using System.Text;
 using BloomCoin.Keys;
+using CsCheck;
 
 namespace BloomCoin.Chain.Tests.Keys.Payments;
 
@@ -8,6 +9,11 @@ public sealed class AmbiguousTableTests
 {
     private const string A = "f8ec1bcac79f0864e618e456fc0937a99840fcf7f0ab9335e312ae888c1c2d20";
     private const string B = "76a9dd4a16766a9e7aa89625800b2779199ac0dad51afd9e8ad6998fe0d10511";
+
+    /// <summary>64 digits that are no address.</summary>
+    private const string Txid = "0200000000000000000000000000000000000000000000000000000000000000";
+
+    private const string Base58 = "5VERv8NMvzbJMEkV8xnrLkEaWRtSz9CosKDYjCJjBRnbJLgp8uirBgmQpjKhoR4tjF3ZpRzrFmBV6UjKdiSZkQUW";
 
     private static readonly Payee Expected = new(Hash256.Parse(A), 200_000_000);
 
@@ -32,6 +38,9 @@ public sealed class AmbiguousTableTests
     [InlineData("status", "paid"), InlineData("Payment Status", "failed"), InlineData("note", "Already paid"), InlineData("txid", "{B}")]
     [InlineData("token_address", "0x6b175474e89094c44da98b954eedeac495271d0f"), InlineData("tokenAddress", "{B}")]
     [InlineData("Currency Code", "XYZ"), InlineData("unit", "eur"), InlineData("Amount (EUR)", "9.50"), InlineData("USDC", "7")]
+    [InlineData("State", "Completed"), InlineData("Stage", "AwaitingApproval"), InlineData("Result", "SUCCESS"), InlineData("x", "done")]
+    [InlineData("TransactionId", "{B}"), InlineData("Txn Hash", "0x{B}")]
+    [InlineData("signature", "{A}{B}"), InlineData("proof", Base58)]
     public void A_mark_or_another_currency_is_refused_until_its_column_is_ignored(string name, string cell) =>
         AssertSettled($"address;amount;{name}\n{{A}};2;{cell}", name, new() { Ignored = [name] });
 
@@ -39,6 +48,30 @@ public sealed class AmbiguousTableTests
     [InlineData("eur"), InlineData("Usdt"), InlineData("euros"), InlineData("US$"), InlineData("paid"), InlineData("9.50")]
     public void A_third_cell_without_a_name_is_not_always_a_reference(string cell) =>
         AssertSettled($"{{A}};2;{cell}", "column 3", new() { Ignored = ["3"] });
+
+    [Fact]
+    public void A_state_is_a_mark_in_any_case_and_spacing_and_under_any_name()
+    {
+        var states = OneOf("in progress", "awaiting approval", "on hold", "paid out", "completed", "payment failed");
+        var names = OneOf("State", "Zustand", "step", "note");
+        Gen.Select(states, names, OneOf("", " ", "_", "-"), Gen.Bool.Array[20]).Seeded().Sample((state, name, space, isUpper) =>
+        {
+            var cell = string.Concat(state.Select((letter, i) => isUpper[i] ? char.ToUpperInvariant(letter) : letter)).Replace(" ", space);
+            var fault = Assert.Single(Read($"address;amount;{name}\n{{A}};2;Texas\n{{B}};3;{cell}").Faults);
+            Assert.StartsWith($"line 3: \"{cell}\" in the column \"{name}\"", fault, StringComparison.Ordinal);
+        });
+    }
+
+    [Theory]
+    [InlineData("State", "Georgia", "IN"), InlineData("State", "OK", "New York"), InlineData("name", "Success", "Ann")]
+    [InlineData("team", "Processing", "Sales"), InlineData("invoice", "final", "first"), InlineData("State", "Open", "NotPaid")]
+    public void A_word_that_can_be_a_state_is_none_among_other_words(string name, string one, string other) =>
+        Assert.Empty(Read($"address;amount;{name}\n{{A}};2;{one}\n{{B}};3;{other}").Faults);
+
+    [Fact]
+    public void A_choice_of_the_addresses_does_not_hide_a_txid() => Assert.Contains(
+        "\"Beleg\" can mean that the row is not to be paid",
+        Assert.Single(Read($"Konto;amount;Beleg\n{{A}};2;{Txid}", new() { Address = "Konto" }).Faults), StringComparison.Ordinal);
 
     [Fact]
     public void An_empty_cell_beside_payable_rows_is_a_mark() => Assert.StartsWith(
@@ -51,7 +84,7 @@ public sealed class AmbiguousTableTests
     [InlineData("status", "open"), InlineData("state", "CA"), InlineData("due date", "2026-01-05"), InlineData("note", "paid leave")]
     [InlineData("token name", "shop"), InlineData("name", "Bob"), InlineData("EUR rate", "1.1"), InlineData("txid", "")]
     [InlineData("due", "2026-01-05"), InlineData("payment", "May 2026"), InlineData("shop", "Main St 5")]
-    [InlineData("token_type", "native")]
+    [InlineData("token_type", "native"), InlineData("TransactionId", "INV-7"), InlineData("sha512", "{A}{B}"), InlineData("hash", "{B}")]
     public void An_ordinary_column_is_ignored(string name, string cell)
     {
         var file = Read($"address;amount;{name}\n{{A}};2;{cell}");
@@ -72,6 +105,8 @@ public sealed class AmbiguousTableTests
         Assert.Equal(["line 1 has the column Amount (EUR), but the coins are SHOP"], Read(Table, new() { Amount = "5" }).Faults);
         Assert.Equal([Expected], Read("Konto;Betrag\n{A};2", new() { Address = "konto", Amount = "betrag" }).Payees);
     }
+
+    private static Gen<string> OneOf(params string[] texts) => Gen.Int[0, texts.Length - 1].Select(index => texts[index]);
 
     private static void AssertSettled(string table, string cause, ColumnChoice choice)
     {

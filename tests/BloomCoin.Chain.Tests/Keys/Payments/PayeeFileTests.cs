@@ -64,11 +64,12 @@ public sealed class PayeeFileTests
     [Fact]
     public void Every_faulty_line_is_named()
     {
-        var file = PayeeFile.Read(Utf8($"address,amount\n{Alice},1\nTotal,1\n,1\n{Alice},12,50\n{Alice},1\n"));
+        var file = PayeeFile.Read(Utf8($"address,amount\n{Alice},1\nBob,1\n,1\n{Alice},12,50\n{Alice},1\nTotal,3\n"));
         Assert.Equal(
             [
-                "line 3: Total is not an address of 64 hexadecimal digits", "line 4: the address is missing",
+                "line 3: Bob is not an address of 64 hexadecimal digits", "line 4: the address is missing",
                 "line 5: it has 3 cells, and the row with the names 2",   // a decimal comma without quotation marks
+                "line 7: it looks like a total: delete the line, and compare the total with the sum that is shown before anybody is paid",
             ],
             file.Faults);
         Assert.Equal(["line 6 repeats line 2"], file.Repeated);
