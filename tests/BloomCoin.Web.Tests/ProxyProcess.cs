@@ -83,7 +83,7 @@ internal sealed class ProxyProcess : IAsyncDisposable
             RepositoryFile.Path("deploy", "proxy", isNginx ? "nginx-several.conf" : "Caddyfile-several"));
         for (var number = 1; number <= 3; number++)
         {
-            var (example, line) = ($"10.0.0.{number}:8080", $"server 10.0.0.{number}:8080 fail_timeout=5s;");
+            var (example, line) = ($"10.0.0.{number}:8080", $"server 10.0.0.{number}:8080 max_fails=0;");
             site = number <= nodes.Count ? site.Replace(example, nodes[number - 1], StringComparison.Ordinal)
                 : site.Replace(isNginx ? line : example, "", StringComparison.Ordinal);
         }

@@ -105,6 +105,23 @@ public sealed class ProxyTests
         }
     }
 
+    [Fact]   // Kestrel refuses so many headers by itself, and closes the connection while nginx is writing the body
+    public async Task Malformed_requests_do_not_make_nginx_leave_out_the_nodes()
+    {
+        using WebServer one = await WebServer.Start(), other = await WebServer.Start();
+        await using var proxy = await ProxyProcess.Several("nginx", [one.Address.Authority, other.Address.Authority]);
+        proxy.Client.DefaultRequestHeaders.Host = null;
+        var body = new byte[3 << 20];
+        for (var round = 0; round < 100; round++)
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Post, "/api/v1/payees") { Content = new ByteArrayContent(body) };
+            for (var header = 0; header < 110; header++) request.Headers.Add($"X-{header}", "1");
+            using var refused = await proxy.Client.SendAsync(request, Cancellation);
+            using var answer = await proxy.Client.GetAsync("/api/v1/network", Cancellation);
+            Assert.Equal((round, false, 200), (round, refused.IsSuccessStatusCode, (int)answer.StatusCode));
+        }
+    }
+
     private static async Task ServesANode(Func<Uri, Task<ProxyProcess>> start)
     {
         using var web = await WebServer.Start(Token, ["127.0.0.1/32"]);
