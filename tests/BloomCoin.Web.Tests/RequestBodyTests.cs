@@ -11,6 +11,7 @@ using Microsoft.AspNetCore.Http.Timeouts;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 
 namespace BloomCoin.Web.Tests;
 
@@ -92,6 +93,17 @@ public sealed class RequestBodyTests : ITransactionsClient, IAsyncLifetime
 
         await _node.Services.GetRequiredService<IHost>().StopAsync(TestContext.Current.CancellationToken);   // waits for the requests
         Assert.Empty(_node.Log.Where(line => !line.StartsWith("Information", StringComparison.Ordinal)).Distinct());
+    }
+
+    [Fact]
+    public async Task An_upload_that_takes_too_long_is_no_fault_of_the_node()
+    {
+        _node.Services.GetRequiredService<IOptionsMonitor<RequestTimeoutOptions>>().CurrentValue.DefaultPolicy =
+            new() { Timeout = TimeSpan.FromMilliseconds(200) };
+        using var socket = await Begin(Routes.Single(route => route.RoutePattern.RawText == "/api/v1/payees"), "Content-Length: 100000");
+        await Send(socket, new string(' ', 50_000));   // too much for Kestrel to call the upload too slow by itself
+        Assert.Equal(408, await ReadStatus(socket));
+        Assert.DoesNotContain(_node.Log, line => line.Contains("unavailable", StringComparison.Ordinal));
     }
 
     Task<SubmitReport> ITransactionsClient.Submit(TransactionBatch transactions, CancellationToken cancellation) =>

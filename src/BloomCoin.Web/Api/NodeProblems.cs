@@ -107,6 +107,7 @@ internal sealed partial class NodeProblems(TimeProvider time, ILogger<NodeProble
     /// <summary>Explains why a request is invalid. The exception's own message contains C# types.</summary>
     private static string Explain(BadHttpRequestException bad, HttpRequest request) => bad.StatusCode switch
     {
+        StatusCodes.Status408RequestTimeout => "the body has not arrived in time; send less in one request",
         StatusCodes.Status413PayloadTooLarge => TooLong,
         StatusCodes.Status415UnsupportedMediaType => JsonRequired,
         _ when HttpMethods.IsPost(request.Method) => "the body does not match the schema in /openapi/v1.json",

@@ -88,7 +88,9 @@ internal static class RequestBodies
                 body.AdvanceTo(read.Buffer.End);
                 if (length > limit) throw TooLong();
                 if (read.IsCompleted) return length;
-                cancellation.ThrowIfCancellationRequested();
+
+                // The caller is slow or gone, and no part of the node is at fault.
+                if (cancellation.IsCancellationRequested) throw new BadHttpRequestException("late", StatusCodes.Status408RequestTimeout);
             }
         }
         finally
