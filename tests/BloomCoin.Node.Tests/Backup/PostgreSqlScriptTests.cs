@@ -135,6 +135,40 @@ public sealed class PostgreSqlScriptTests(PostgreSqlServer server) : IDisposable
         Assert.Contains("tables already", (await BackupTests.Run("restore", empty, Dump)).Lines, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_login_whose_search_path_is_not_there_yet_gets_its_extensions_but_no_event_trigger()
+    {
+        var (login, admin, adminOfEmpty) = ($"silo_{Guid.NewGuid():N}", await server.CreateDatabase(), await server.CreateDatabase());
+        var (database, empty) = ($"{admin};Username={login}", $"{adminOfEmpty};Username={login}");
+        await Sql.Run(admin, $"""
+            CREATE ROLE {login} LOGIN; ALTER ROLE {login} SET search_path = shop; CREATE SCHEMA shop AUTHORIZATION {login};
+            ALTER DATABASE {new NpgsqlConnectionStringBuilder(admin).Database} OWNER TO {login};
+            ALTER DATABASE {new NpgsqlConnectionStringBuilder(adminOfEmpty).Database} OWNER TO {login};
+            CREATE FUNCTION audit() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN END';
+            CREATE EVENT TRIGGER audit ON ddl_command_end EXECUTE FUNCTION audit(); COMMENT ON EVENT TRIGGER audit IS 'of the administrator'
+            """);
+        await Sql.Run(await Plant(database), "CREATE EXTENSION citext; CREATE TABLE note AS SELECT 'Mine'::citext AS text");
+        Assert.Equal(0, (await BackupTests.Run("backup", database, Dump)).Code);
+
+        var (code, lines) = await BackupTests.Run("restore", empty, Dump);
+
+        Assert.True(code == 0 && lines.Contains("leaving out the event trigger audit,", StringComparison.Ordinal), lines);
+        Assert.Equal(true, await Sql.Run(empty, "SELECT text = 'mINE' FROM note"));
+    }
+
+    [Fact]
+    public async Task A_database_with_a_chain_in_another_schema_is_not_empty()
+    {
+        var (database, used) = (await Plant(await server.CreateDatabase()), await server.CreateDatabase());
+        await Sql.Run(used, "CREATE SCHEMA shop");
+        await Plant($"{used};Search Path=shop");
+        Assert.Equal(0, (await BackupTests.Run("backup", database, Dump)).Code);
+
+        var (code, lines) = await BackupTests.Run("restore", used, Dump);
+
+        Assert.Equal((1, true), (code, lines.Contains("a chain already, in the schema shop", StringComparison.Ordinal)));
+    }
+
     public void Dispose() => _folder.Delete(recursive: true);
 
     private static async Task<string> Plant(string database)
