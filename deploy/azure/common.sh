@@ -33,9 +33,15 @@ end() {
 
 # Succeeds if the last call has failed for a quota or the capacity of the region. A region without capacity is closed to new customers.
 lacks_capacity() {
-    grep --quiet --extended-regexp --ignore-case --regexp '\bQuotaExceeded|Insufficient[a-z]*(Quota|Capacity)|exceeding approved .*quota' \
+    refuses_size || grep --quiet --extended-regexp --ignore-case \
+        --regexp '\bQuotaExceeded|Insufficient[a-z]*(Quota|Capacity)|exceeding approved .*quota|ExceedsQuotaLimit' \
         --regexp 'Allocation(Failed|Request)|AKSCapacity|CapacityNotAvailable|SkuNotAvailable|PublicIPCountLimitReached' \
         --regexp 'IsOfferRestricted|accept.* new customers' "$az_error"
+}
+
+# Succeeds if AKS has refused a size or a zone in the last call. It accepts fewer than az vm list-skus shows.
+refuses_size() {
+    grep --quiet --extended-regexp --ignore-case 'VM size of .* is not allowed|AvailabilityZoneNotSupported|VMSizeNotSupported' "$az_error"
 }
 
 # Succeeds if az has not trusted the certificate of the last call. It then also prints "Max retries exceeded".

@@ -1,8 +1,9 @@
+using System.Text.RegularExpressions;
 using static BloomCoin.Deploy.Tests.Azure.StandInCloud;
 
 namespace BloomCoin.Deploy.Tests.Azure;
 
-/// <summary>While Azure is busy, up repeats a call or says to run it again. Only a full region leads to another one.</summary>
+/// <summary>While Azure is busy, up repeats a call or says to run it again. Only a refusal leads to another region.</summary>
 [Trait("Needs", "Jq"), Trait("Needs", "OpenSSL"), Trait("Needs", "Kubectl"), Trait("Part", "Shipping")]
 public sealed class BusyCloudTests : IDisposable
 {
@@ -65,7 +66,12 @@ public sealed class BusyCloudTests : IDisposable
     [Theory]
     [InlineData("(ServerIsBusy) try later", 6, false), InlineData("(AuthorizationFailed) no right", 1, false)]
     [InlineData("(OperationNotAllowed) it results in exceeding approved Total Regional Cores quota", 1, true)]
-    public async Task Only_a_busy_deployment_is_repeated_and_only_a_quota_leads_to_another_region(string error, int attempts, bool isFull)
+    [InlineData("(ManagedClusterCountExceedsQuotaLimit) too many clusters", 1, true)]
+    [InlineData("(BadRequest) The VM size of Standard_D4as_v5 is not allowed in your subscription in location 'x'", 1, true, true)]
+    [InlineData("(AvailabilityZoneNotSupported) zone 3", 1, true, true), InlineData("(SomethingNew) not here", 1, true, true)]
+    [InlineData("""{"message":"see details","details":[{"code":"New","message":"not here"}]}""", 1, true, true, "not here")]
+    public async Task Only_a_busy_deployment_is_repeated_and_a_refused_one_ends_with_the_ways_on(
+        string error, int attempts, bool isFull, bool namesSizes = false, string? words = null)
     {
         _cloud["no-capacity"] = "";
         await _cloud.Run(Up);
@@ -78,6 +84,8 @@ public sealed class BusyCloudTests : IDisposable
         Assert.Equal((1, attempts), (code, cloud.Calls.Count(call => call.StartsWith(Deployment, StringComparison.Ordinal))));
         Assert.Contains("run this again", lines, StringComparison.Ordinal);
         Assert.Equal(isFull, lines.Contains(OtherRegion, StringComparison.Ordinal));
+        Assert.Equal(namesSizes, lines.Contains("To try other sizes", StringComparison.Ordinal));
+        if (attempts == 1) Assert.Matches($"Azure has said: [^\n]*{Regex.Escape(words ?? error)}", lines);
     }
 
     [Theory]
