@@ -32,4 +32,20 @@ public sealed class PoolerOutageTests(PostgreSqlServer server)
 
         async Task<Exception?> Probe() => await Record.ExceptionAsync(() => storage.Chain.ProbeWrite());
     }
+
+    [Fact]
+    public async Task A_migration_waits_for_the_server_behind_the_pooler()
+    {
+        var database = await server.CreateDatabase();
+        await using var pooler = await PgBouncer.Start(database, PgBouncer.Impatient);
+        await pooler.SetServer(isUp: false);
+        await using var migration = ChildProcess.Start("BloomCoin.Node",
+        [
+            "--migrate", "--Bloom:Network=devnet", "--Bloom:Storage:Provider=PostgreSql",
+            $"--Bloom:Storage:ConnectionString={pooler.To(database)};Max Auto Prepare=0",
+        ]);
+        await migration.Line("waiting up to");
+        await pooler.SetServer(isUp: true);
+        Assert.True(await migration.Exit() == 0, migration.Everything);
+    }
 }

@@ -275,17 +275,24 @@ internal static class PostgreSqlFailure
 
     public static ChainStoreException Wrap(Exception e)
     {
-        return e is PostgresException { SqlState: var code } answer && !Refusals.Any(refusal => code.StartsWith(refusal, StringComparison.Ordinal))
-            ? new ChainStoreException($"the database failed: {answer.MessageText}{HintOf(code)}", answer.IsTransient && code is not (DiskFull or OutOfMemory), e)
+        return e is PostgresException { SqlState: var code } answer
+            && (IsOtherStatement(answer) || !Refusals.Any(refusal => code.StartsWith(refusal, StringComparison.Ordinal)))
+            ? new ChainStoreException(
+                $"the database failed: {answer.MessageText}{HintOf(answer)}",
+                answer.IsTransient && code is not (DiskFull or OutOfMemory), e)
             {
                 IsDamage = code is PostgresErrorCodes.DataCorrupted or PostgresErrorCodes.IndexCorrupted,
             }
             : new ChainStoreException($"the database does not answer: {Reason(e)}", isTransient: true, e) { Condition = ConditionKind.DatabaseUnavailable };
     }
 
-    private static string HintOf(string code) => code switch
+    /// <summary>Returns whether a prepared statement's name has led to another statement. PgBouncer uses the same code.</summary>
+    private static bool IsOtherStatement(PostgresException answer) =>
+        answer is { SqlState: PostgresErrorCodes.ProtocolViolation, Routine: "exec_bind_message" };
+
+    private static string HintOf(PostgresException answer) => answer.SqlState switch
     {
-        NotPrepared or PreparedAlready =>
+        var code when code is NotPrepared or PreparedAlready || IsOtherStatement(answer) =>
             "; a pooler gives each transaction another connection: add Max Auto Prepare=0 to the connection string",
         PostgresErrorCodes.ReadOnlySqlTransaction => "; the server is a standby, or default_transaction_read_only is on",
         _ => "",

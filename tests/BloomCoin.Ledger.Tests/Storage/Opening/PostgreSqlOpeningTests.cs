@@ -101,6 +101,13 @@ public sealed class PostgreSqlOpeningTests(PostgreSqlServer server)
     public void A_full_disk_is_not_transient_and_a_restart_is(string state, bool transient) =>
         Assert.Equal(transient, PostgreSqlFailure.Wrap(new PostgresException("x", "ERROR", "ERROR", state)).IsTransient);
 
+    [Theory, InlineData("exec_bind_message", true), InlineData(null, false)]
+    public void The_statement_of_another_session_is_no_outage_although_a_pooler_reports_outages_with_its_code(string? routine, bool isOther)
+    {
+        var failure = PostgreSqlFailure.Wrap(new PostgresException("x", "ERROR", "ERROR", "08P01", routine: routine));
+        Assert.Equal((isOther, !isOther), (failure.Message.Contains("Max Auto Prepare=0", StringComparison.Ordinal), failure.IsTransient));
+    }
+
     [Fact]
     public void A_failure_names_what_Npgsql_says_only_in_its_inner_exceptions()
     {
