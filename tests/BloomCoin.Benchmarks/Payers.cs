@@ -64,6 +64,17 @@ internal sealed class Payers : IDisposable
     /// <summary>Returns a payment from the oldest output of one owner to another.</summary>
     public Transaction Pay(int owner, int payee, ulong price) => Pay(owner, _keys[payee].Address, price);
 
+    /// <summary>Takes one output of each owner, and returns a source of payments that spend only those and their change.</summary>
+    public Func<Transaction> SetAside()
+    {
+        var (coins, next) = (Array.ConvertAll(_coins, all => new Queue<(OutPoint, ulong)>([all.Dequeue()])), 0);
+        return () =>
+        {
+            var owner = next++ % Count;
+            return Pay(_keys[owner], coins[owner], _keys[(owner + 1) % Count].Address, price: 1000);
+        };
+    }
+
     /// <summary>Returns a chain on top of the genesis block, with one block for each group of transactions.</summary>
     public IEnumerable<StoredBlock> Seal(PrivateKey sealer, IEnumerable<Transaction[]> blocks)
     {
@@ -82,11 +93,13 @@ internal sealed class Payers : IDisposable
 
     public void Dispose() => Array.ForEach(_keys, key => key.Dispose());
 
-    private Transaction Pay(int owner, Hash256 to, ulong price)
+    private Transaction Pay(int owner, Hash256 to, ulong price) => Pay(_keys[owner], _coins[owner], to, price);
+
+    private static Transaction Pay(PrivateKey key, Queue<(OutPoint Output, ulong Amount)> coins, Hash256 to, ulong price)
     {
-        var (key, (output, amount)) = (_keys[owner], _coins[owner].Dequeue());
+        var (output, amount) = coins.Dequeue();
         var payment = key.Sign(Transaction.Create([new(output, default)], [new(price, to), new(amount - price - Fee, key.Address)]));
-        _coins[owner].Enqueue((new(payment.Id, 1), amount - price - Fee));
+        coins.Enqueue((new(payment.Id, 1), amount - price - Fee));
         return payment;
     }
 }

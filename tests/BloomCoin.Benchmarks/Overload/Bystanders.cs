@@ -2,11 +2,15 @@ using System.Diagnostics;
 using System.Net.Http.Json;
 using BloomCoin.Api;
 using BloomCoin.Benchmarks.Payments;
+using BloomCoin.Chain;
 
 namespace BloomCoin.Benchmarks.Overload;
 
 /// <summary>A till and a probe of liveness, each of which asks the overloaded node once a second.</summary>
-internal sealed class Bystanders(Deployment network, Senders senders)
+/// <param name="network">The nodes.</param>
+/// <param name="senders">Submits the payments.</param>
+/// <param name="sign">Returns the till's next payment. It must not spend the change of the load, which the node may have refused.</param>
+internal sealed class Bystanders(Deployment network, Senders senders, Func<Transaction> sign)
 {
     private const int Capacity = 10_000;
 
@@ -26,7 +30,7 @@ internal sealed class Bystanders(Deployment network, Senders senders)
 
     private async Task Pay()
     {
-        var (payment, start) = (senders.NextNew(), Stopwatch.GetTimestamp());
+        var (payment, start) = (sign(), Stopwatch.GetTimestamp());
         while (await senders.Post([payment], CancellationToken.None) is { } pause) await Task.Delay(pause, TimeProvider.System);
         var route = network.Entries[0].Api($"transactions/{payment.Id}?wait=8");
         await Testing.Eventually.True("the till's payment is final", async () =>

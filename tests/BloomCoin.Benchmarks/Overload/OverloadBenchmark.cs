@@ -19,6 +19,7 @@ internal sealed class OverloadBenchmark(string name, Deployment network)
     private static readonly Manner[] Manners = [Usual, new(false, false), new(true, true), new(true, false)];
 
     private readonly Senders _senders = new(network);
+    private readonly Func<Chain.Transaction> _till = network.Payers.SetAside();
     private double _best;
 
     public static async Task Run()
@@ -91,7 +92,7 @@ internal sealed class OverloadBenchmark(string name, Deployment network)
     {
         _senders.Prepare(Sizes.Payments((int)(2 * Math.Max(600, _best) * (Settling + Duration).TotalSeconds)));
         using var end = new CancellationTokenSource(Settling + Duration, TimeProvider.System);
-        var (lines, sending, bystanders) = (CountLogLines(), send(end.Token), new Bystanders(network, _senders));
+        var (lines, sending, bystanders) = (CountLogLines(), send(end.Token), new Bystanders(network, _senders, _till));
         await Task.Delay(Settling, TimeProvider.System);
         var (watching, witness) = (bystanders.Run(end.Token), network.Nodes[^1]);
         var (first, start) = (await network.ReadFinalHeight(witness), Stopwatch.GetTimestamp());

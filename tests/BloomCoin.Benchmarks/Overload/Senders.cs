@@ -36,13 +36,6 @@ internal sealed class Senders(Deployment network)
         (Refusals, _refused, _abandoned) = (new Latencies(100_000), 0, 0);
     }
 
-    /// <summary>Returns a payment that was never sent.</summary>
-    public Transaction NextNew()
-    {
-        if (_signed.TryDequeue(out var payment)) return payment;
-        lock (_signed) return network.Payers.Pay();
-    }
-
     /// <summary>Sends batches at a fixed rate, which includes the repeated payments.</summary>
     public async Task SendBatches(int perSecond, Manner manner, CancellationToken end)
     {
@@ -90,6 +83,13 @@ internal sealed class Senders(Deployment network)
         Refusals.Add(start, Stopwatch.GetTimestamp());
         Interlocked.Increment(ref _refused);
         return pause;
+    }
+
+    /// <summary>Returns a payment that was never sent.</summary>
+    private Transaction NextNew()
+    {
+        if (_signed.TryDequeue(out var payment)) return payment;
+        lock (_signed) return network.Payers.Pay();
     }
 
     /// <inheritdoc cref="Post"/>
