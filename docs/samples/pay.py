@@ -1,6 +1,6 @@
 # Pays once over HTTP, with the key in my.key: python3 pay.py ID ADDRESS UNITS. Needs the package cryptography.
 # The variable BLOOM_TOKEN has the token for a node of a private network. BLOOM_GENESIS has the genesis hash of the network that you expect,
-# or at least its first 8 digits. The journal payments.db belongs to the first network on which it is used.
+# or at least its first 8 digits. The journal payments.db belongs to the network of its first payment.
 #
 # Unlike BloomCoin.Wallet, this script does not join small outputs, raise a fee, warn of a lost journal, or store the pending payments
 # whose change it spends. If it waits for ever, run "bloom pay my.key my.key all". The stored transaction then either becomes final or loses
@@ -9,7 +9,7 @@ import hashlib, http.client, json, os, random, re, sqlite3, struct, sys, time, u
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 node, token = "http://127.0.0.1:8080/api/v1", os.environ.get("BLOOM_TOKEN", "").strip()
-expected = os.environ.get("BLOOM_GENESIS", "").strip().lower()
+met = expected = os.environ.get("BLOOM_GENESIS", "").strip().lower()
 fields = dict(line.split() for line in open("my.key") if line.startswith(("address", "seed")))
 key, me = Ed25519PrivateKey.from_private_bytes(bytes.fromhex(fields["seed"])), fields["address"]
 journal = sqlite3.connect("payments.db", isolation_level=None)
@@ -17,7 +17,7 @@ journal.execute("CREATE TABLE IF NOT EXISTS payment (id TEXT PRIMARY KEY, payee,
 journal.execute("CREATE TABLE IF NOT EXISTS network (genesis)")
 
 def network():   # returns what the genesis hash of every answer must begin with
-    recorded = next(journal.execute("SELECT genesis FROM network"), [expected])[0]
+    recorded = next(journal.execute("SELECT genesis FROM network"), [met])[0]
     if not recorded.startswith(expected): sys.exit(f"payments.db belongs to the network {recorded}, and BLOOM_GENESIS is {expected}")
     return recorded
 
@@ -112,6 +112,8 @@ def begin(id, payee, units, lost, is_patient):   # signs and stores a payment, i
     hex = sign(funds, payee, units)
     if hex is None and read(id) is None: sys.exit("not enough coins can be spent now")
     if hex and not is_rival(hex, is_patient):
+        journal.execute("INSERT OR IGNORE INTO network (rowid, genesis) VALUES (1, ?)", [met])
+        if network() != met: return funds   # another run has just stored a payment of another network
         journal.execute("INSERT OR IGNORE INTO payment VALUES (?, ?, ?, ?, ?)", [id, payee, units, txid_of(hex), hex])
     return funds
 
@@ -119,12 +121,13 @@ def read(id):
     return journal.execute("SELECT payee, units, txid, hex FROM payment WHERE id = ?", [id]).fetchone()
 
 def pay(id, payee, units):   # returns the txid when the payment is final
+    global met
     told, pause, lost, start = None, 0.2, [], time.monotonic()
     while True:
         answer, stored = ask("/network"), read(id)
         if stored and stored[:2] != (payee, units): sys.exit(f"{id} has a payment with another order")
         if answer["status"] == 200:
-            journal.execute("INSERT OR IGNORE INTO network (rowid, genesis) VALUES (1, ?)", [answer["genesis"]])
+            met = answer["genesis"]
             if not stored: answer = begin(id, payee, units, lost, time.monotonic() < start + 60)   # no node lags for longer
             for answer in follow(*stored[2:], set()) if stored else []:
                 if is_final(answer.get("block")): return stored[2]

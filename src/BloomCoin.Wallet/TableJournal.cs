@@ -12,7 +12,8 @@ namespace BloomCoin.Wallet;
 /// </remarks>
 public sealed partial class TableJournal : IPaymentJournal, IDisposable
 {
-    private const int LongestFile = 256 << 20;
+    /// <summary>The most bytes of the file, and of a line with the zeros that a crash can leave after it.</summary>
+    private const int LongestFile = 256 << 20, LongestLine = 32 << 20;
 
     private readonly string _path;
     private readonly List<string> _entries = [];
@@ -21,7 +22,7 @@ public sealed partial class TableJournal : IPaymentJournal, IDisposable
     /// <summary>Opens the journal of a table, if it has one.</summary>
     /// <exception cref="IOException">The file cannot be written, or another program uses it.</exception>
     /// <exception cref="UnauthorizedAccessException">The user may not write there.</exception>
-    /// <exception cref="InvalidDataException">The file is empty.</exception>
+    /// <exception cref="InvalidDataException">The file is empty, or has a line that is far too long.</exception>
     public TableJournal(string table)
     {
         _path = PathOf(table);
@@ -87,6 +88,11 @@ public sealed partial class TableJournal : IPaymentJournal, IDisposable
     {
         var bytes = new byte[file.Length];
         file.ReadExactly(bytes);
+        foreach (var line in ((ReadOnlySpan<byte>)bytes).SplitAny("\r\n"u8))
+        {
+            if (line.GetOffsetAndLength(bytes.Length).Length > LongestLine) throw new InvalidDataException($"{_path} is damaged");
+        }
+
         var text = Encoding.Latin1.GetString(bytes.AsSpan(bytes.AsSpan().StartsWith(Encoding.UTF8.Preamble) ? 3 : 0));
 
         // A crash can leave a part of the last line, whose transaction was not submitted. An editor can remove the line break of a whole

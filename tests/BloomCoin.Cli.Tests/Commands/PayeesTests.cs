@@ -179,6 +179,16 @@ public sealed class PayeesTests : IDisposable
     }
 
     [Fact]
+    public void A_long_journal_of_zeros_is_refused_before_it_is_decoded()
+    {
+        const int Length = 40 << 20;
+        using (var zeros = File.Create(Journal)) zeros.SetLength(Length);
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        Assert.Throws<InvalidDataException>(() => new TableJournal(Table));
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 2 * Length);
+    }
+
+    [Fact]
     public async Task A_damaged_journal_is_refused_and_left_as_it_is()
     {
         _node.Own(_key.Address, 50 * Bloom);

@@ -133,6 +133,19 @@ public sealed class PythonPayerTests
     }
 
     [Fact]
+    public async Task A_run_that_pays_nothing_on_another_network_does_not_bind_the_journal()
+    {
+        await using var scene = await Scene.Start();
+        var other = new string('7', 64);
+        scene.Nodes = [_ => Results.Text(Everything(0, Coin).Replace(Genesis, other, StringComparison.Ordinal))];
+        scene.Networks = [other];
+        Assert.Contains("not enough coins", (await scene.Pay("first", 1_000_000_000)).Lines, StringComparison.Ordinal);
+
+        (scene.Nodes, scene.Networks) = ([request => scene.Serve(request, Funds(0, Coin))], [Genesis]);
+        Assert.Equal((0, 1), ((await scene.Pay("first", 100)).Code, scene.Final.Count));
+    }
+
+    [Fact]
     public async Task The_program_in_Python_stays_on_the_network_that_is_expected_or_recorded()
     {
         await using var scene = await Scene.Start();
