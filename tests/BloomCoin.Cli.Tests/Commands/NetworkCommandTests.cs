@@ -45,7 +45,7 @@ public sealed class NetworkCommandTests : IDisposable
         using var treasury = KeyFile.Read(Path.Combine(Folder, "treasury.key")).Key!;
         Assert.Equal((0ul, 300u, "BLOOM"), (network.Reward, network.IdleTime, network.Symbol));
         Assert.Equal([new(Constants.MaxAmount, treasury.Address), new(900_000_050_000_000, treasury.Address)], network.Allocations);
-        Assert.Contains($"  ./dev bloom pay {Prefix}treasury.key ADDRESS 1.5\n", _app.Output.ReplaceLineEndings("\n"), StringComparison.Ordinal);
+        Assert.Contains($"  bloom pay {Prefix}treasury.key ADDRESS 1.5\n", _app.Output.ReplaceLineEndings("\n"), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -102,13 +102,18 @@ public sealed class NetworkCommandTests : IDisposable
             .Select(field => field.Name));
     }
 
-    [Fact]
-    public async Task The_output_says_how_to_start_the_nodes_and_what_is_secret()
+    [Theory, InlineData(true, "./dev network", "./dev run"), InlineData(false, "bloom network run", "bloomcoin")]
+    public async Task The_output_says_how_to_start_the_nodes_and_what_is_secret(bool isInClone, string runAll, string runOne)
     {
+        if (isInClone) _app.Variables["BLOOM_IN_CLONE"] = "1";
         Assert.Equal(0, await _app.Run("network", "new", Folder, "--sealers", "3"));
-        Assert.Contains($"  ./dev network {Folder}\n", _app.Output.ReplaceLineEndings("\n"), StringComparison.Ordinal);
+        Assert.Contains($"  {runAll} {Folder}\n", _app.Output.ReplaceLineEndings("\n"), StringComparison.Ordinal);
         for (var i = 1; i <= 3; i++)
-            Assert.Contains($"  ./dev run --Bloom:Network={Prefix}network.json --Bloom:Mining:KeyFile={Prefix}sealer-{i}.key\n", _app.Output.ReplaceLineEndings("\n"), StringComparison.Ordinal);
+        {
+            var command = $"  {runOne} --Bloom:Network={Prefix}network.json --Bloom:Mining:KeyFile={Prefix}sealer-{i}.key\n";
+            Assert.Contains(command, _app.Output.ReplaceLineEndings("\n"), StringComparison.Ordinal);
+        }
+
         Assert.Contains("whoever has 2 of the 3 controls the network", _app.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("Warning", _app.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("seed", _app.Output, StringComparison.Ordinal);

@@ -53,6 +53,9 @@ internal sealed record NewSealers(int Count, IReadOnlyList<Hash256> Given, int? 
 /// <summary>Creates the folder of a new network: <c>network.json</c>, <c>sealer-1.key</c> to <c>sealer-N.key</c>, and <c>treasury.key</c> if it owns coins.</summary>
 internal static class NewNetwork
 {
+    /// <summary>The variable that ./dev bloom sets, so that the printed commands are those of a clone.</summary>
+    private const string CloneVariable = "BLOOM_IN_CLONE";
+
     public static readonly TimeSpan DefaultBlockTime = TimeSpan.FromSeconds(5);
 
     public const string FileName = "network.json";
@@ -110,7 +113,8 @@ internal static class NewNetwork
             return context.Report($"created {folder} with the network definition and the keys of its sealers", sheet =>
             {
                 NetworkFacts.Of(network).WriteTo(sheet);
-                context.Output.WriteLine(Explain(folder, chosen, keys.Count, seeds, hasTreasury: coins.Treasury > 0));
+                var isInClone = context.Variable(CloneVariable) is not null;
+                context.Output.WriteLine(Explain(folder, chosen, keys.Count, seeds, hasTreasury: coins.Treasury > 0, isInClone));
                 if (minBlockTime is null && quorum is not null) context.Output.WriteLine(FastBlocksHint);
                 if (minBlockTime is not null && network.Definition!.Reward is null) context.Output.WriteLine(RewardHint);
             });
@@ -131,8 +135,11 @@ internal static class NewNetwork
 
     public static string KeyPath(string folder, int number) => Path.Combine(folder, FormattableString.Invariant($"sealer-{number}.key"));
 
-    private static string Explain(string folder, NewSealers chosen, int created, IReadOnlyList<string> seeds, bool hasTreasury)
+    private static string Explain(
+        string folder, NewSealers chosen, int created, IReadOnlyList<string> seeds, bool hasTreasury, bool isInClone)
     {
+        var (runAll, runOne, bloom) =
+            isInClone ? ("./dev network", "./dev run", "./dev bloom") : ("bloom network run", "bloomcoin", "bloom");
         var (definition, sealers) = (Path.Combine(folder, FileName), chosen.Count);
         var text = new StringBuilder().AppendLine();
         if (sealers == 1) text.AppendLine(OnlySealerNote).AppendLine();
@@ -142,7 +149,7 @@ internal static class NewNetwork
         text.AppendLine(created < sealers ? $"Start each node on a machine of its own, with its own key:{Environment.NewLine}" : $"""
             Start all nodes on this machine, to try the network:
 
-              ./dev network {folder}
+              {runAll} {folder}
 
             Or start each node on a machine of its own, with its own key:
 
@@ -150,7 +157,7 @@ internal static class NewNetwork
         for (var number = 1; number <= sealers; number++)
         {
             var (key, listen) = (number <= created ? KeyPath(folder, number) : "KEYFILE", number <= seeds.Count ? $" {ListenAt(seeds[number - 1])}" : "");
-            text.AppendLine($"  ./dev run --Bloom:Network={definition} --Bloom:Mining:KeyFile={key}{listen}");
+            text.AppendLine($"  {runOne} --Bloom:Network={definition} --Bloom:Mining:KeyFile={key}{listen}");
         }
 
         if (hasTreasury)
@@ -159,15 +166,13 @@ internal static class NewNetwork
 
                 The coins belong to {Path.Combine(folder, TreasuryName)}. Pay with it as soon as the nodes run:
 
-                  ./dev bloom pay {Path.Combine(folder, TreasuryName)} ADDRESS 1.5
+                  {bloom} pay {Path.Combine(folder, TreasuryName)} ADDRESS 1.5
                 """);
         }
 
-        if (OperatingSystem.IsWindows()) text.AppendLine().AppendLine("Windows has no ./dev: docs/platforms.md says what to type instead.");
         return text.Append($"""
 
-            Without a clone, type bloomcoin for ./dev run, bloom network run for ./dev network, and bloom for ./dev bloom.
-            The service reads its settings from /etc/bloomcoin/settings.json.
+            The service of the package reads its settings from /etc/bloomcoin/settings.json.
             Give {definition} to everybody who runs a node. It contains no secret.
             Keep the keys secret. Each belongs on the machine of its sealer, with a copy in a safe place: whoever has {Needed(chosen)} controls the network.
             docs/own-network.md says how the nodes find each other, and docs/recovery.md what to do when a key is lost or stolen.
