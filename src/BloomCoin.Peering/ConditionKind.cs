@@ -178,12 +178,12 @@ public enum ConditionKind
     /// a duplicate key.
     /// </summary>
     /// <remarks>
-    /// After a restore, usually just wait. Before you run <c>bloom lost</c> or <c>bloom resume</c>, read about
+    /// One of several sealers usually goes on by itself. Before you run <c>bloom lost</c> or <c>bloom resume</c>, read about
     /// <see href="docs/recovery.md#when-a-sealer-is-restored">restored sealers</see>,
     /// <see href="docs/recovery.md#an-empty-store">empty stores</see> or <see href="docs/recovery.md#one-key-one-node">duplicate
     /// keys</see>.
     /// </remarks>
-    // Tests: ForgettingTests.
+    // Tests: ForgettingTests, OnlySealerTests.
     SealerWaits = 21,
 
     /// <summary>A quorum has committed a block that contradicts this node's final block.</summary>

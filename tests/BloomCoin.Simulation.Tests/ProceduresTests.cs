@@ -17,6 +17,9 @@ public sealed class ProceduresTests
     [InlineData("1-open:AddSeed,Blackout")]                      // nodes share an address, and the backup has not met the seed
     [InlineData("2-private:Switch,RemoveAddress,BackUp,RestoreOwn@Second")]   // the standby no longer proves its member key
     [InlineData("1-private:Crash@Shop,NewMemberKey@Shop")]       // the node is down when it gets its new key
+    [InlineData("1-private:Crash,CutQuorum,LoseDisk")]           // an empty database reaches nobody
+    [InlineData("1-open:LoseDisk@Shop,Crash@Spare,Crash@Kiosk,Crash,Crash@Shop,Restart@Spare,Restart@Kiosk,RestoreOwn")]   // unknown shop
+    [InlineData("1-open:Crash@Spare,Crash,Restart")]             // nobody resumes a sealer after a crash
     public void A_key_that_moves_neither_contradicts_itself_nor_stops_payments(string name)
     {
         var (result, story) = Tell(Procedure.Parse(name)!);
@@ -39,8 +42,6 @@ public sealed class ProceduresTests
 
     [Theory, Trait("Needs", "Time")]
     [InlineData("1-open:CutQuorum,Switch,Heal,RestoreOwn", FaultModel.Lost)]
-    [InlineData("1-open:LoseDisk@Shop,Crash@Spare,Crash@Kiosk,Crash@Shop,Crash,Restart@Spare,Restart@Kiosk,RestoreOwn", FaultModel.Unknown)]
-    [InlineData("1-private:CutQuorum,LoseDisk", FaultModel.Empty)]
     [InlineData("1-open:Switch,CutSpare,Switch", FaultModel.Unmarked)]
     public void The_cases_of_the_fault_model_do_revert_payments_and_the_rest_of_the_sequence_ends_well(string name, string named)
     {

@@ -151,6 +151,7 @@ restore() {
     run_job backup
     run_job restore
     start_silos
+    resume_sealer
 }
 
 test_cluster() {

@@ -61,6 +61,9 @@ internal sealed record FinalityState(BlockId Final, BlockId Anchor)
     /// <summary>The nodes that the operator has declared lost during the present wait; null if there are none.</summary>
     public LostNodes? Lost { get; init; }
 
+    /// <summary>When the key was last free to vote as the only sealer, up to a few seconds; null for any other key.</summary>
+    public DateTimeOffset? RanAt { get; init; }
+
     /// <summary>The height and the list of the stop block that the anchor is or descends from; null if there is none.</summary>
     public TermId? Stop { get; init; }
 

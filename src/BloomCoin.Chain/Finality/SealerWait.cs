@@ -11,8 +11,17 @@ internal sealed record SealerWait(WaitCause Cause, DateTimeOffset Since)
     /// <summary>How far ahead of its clock a node accepts a block (spec/networks 2, rule 5).</summary>
     public static readonly TimeSpan ClockMargin = TimeSpan.FromSeconds(15);
 
+    /// <summary>The longest stop after which an only sealer goes on without its configured peers.</summary>
+    public static readonly TimeSpan LongestQuickStop = TimeSpan.FromMinutes(1);
+
     /// <summary>Whether the key has never voted with this store, as with the backup of another node.</summary>
     public bool IsKeyNew { get; init; }
+
+    /// <summary>Whether the key is the only founder's, and has got the permission to begin the chain on this empty store.</summary>
+    public bool IsFirstStart { get; init; }
+
+    /// <summary>Whether the only doubt is a long stop of the only sealer, which a rollback of its disk would look like.</summary>
+    public bool IsAfterStop { get; init; }
 
     /// <summary>
     /// A block that is dated after this time is new to the sealer. One that is dated only after <see cref="Since"/> can come from a clock
@@ -25,6 +34,7 @@ internal sealed record SealerWait(WaitCause Cause, DateTimeOffset Since)
     /// <param name="inCharge">The lists in charge of the next block; none at heights without votes.</param>
     public static WaitGoal GetGoal(Hash256 key, IReadOnlyList<SealerList> inCharge) =>
         inCharge.Count == 0 ? WaitGoal.ChainsOrTimeout
+        : inCharge.All(list => list.Sealers.Count == 1 && list.Contains(key)) ? WaitGoal.Operator
         : inCharge.Any(list => list.Contains(key) && list.MayFail == 0) ? WaitGoal.Chains
         : WaitGoal.FinalBlock;
 }
@@ -62,6 +72,9 @@ internal enum WaitGoal
 
     /// <summary>The same on a network without votes, or a minute has passed.</summary>
     ChainsOrTimeout,
+
+    /// <summary>The operator resumes the only sealer. Any node may have its last final blocks, also one that its store never met.</summary>
+    Operator,
 }
 
 /// <summary>How far a node has come with the other nodes that it knows.</summary>

@@ -30,6 +30,9 @@ internal sealed record VoteMemory(SealerWait? Wait, SealerWait? Suspended, bool 
         _ => Standing.Waits,
     };
 
+    /// <summary>Whether the store waits because something shows that it may lack votes. A long stop shows nothing.</summary>
+    private bool HasCause => Standing == Standing.Waits && !Wait!.IsAfterStop;
+
     /// <summary>Handles a start with the key that the store records.</summary>
     /// <remarks>The key may have voted elsewhere while this node was down. An older wait would not cover those votes.</remarks>
     public VoteMemory StartWithSameKey(DateTimeOffset now) => new(
@@ -40,7 +43,7 @@ internal sealed record VoteMemory(SealerWait? Wait, SealerWait? Suspended, bool 
     /// <param name="hasVoted">Whether the store records a vote of the key.</param>
     /// <param name="now">The time.</param>
     public VoteMemory StartWithoutKey(bool hasVoted, DateTimeOffset now) =>
-        Begin(Standing == Standing.Waits ? Wait! : new SealerWait(WaitCause.UsedKey, now) { IsKeyNew = !hasVoted });
+        Begin(HasCause ? Wait! : new SealerWait(WaitCause.UsedKey, now) { IsKeyNew = !hasVoted });
 
     /// <summary>Handles a start with a key that the store does not record.</summary>
     /// <remarks>
@@ -55,6 +58,13 @@ internal sealed record VoteMemory(SealerWait? Wait, SealerWait? Suspended, bool 
         return Begin(new SealerWait(cause, now) { IsKeyNew = true });
     }
 
+    /// <summary>Handles the permission of the only founder to begin the chain on its empty store.</summary>
+    public VoteMemory PermitFirstStart() => Wait?.Cause == WaitCause.NewKey ? this with { Wait = Wait with { IsFirstStart = true } } : this;
+
+    /// <summary>Handles a key that a new list makes the only sealer. It may have begun that term on another store already.</summary>
+    public VoteMemory BecomeOnlySealer(DateTimeOffset now) =>
+        Wait is null ? Begin(new SealerWait(WaitCause.UsedKey, now) { IsKeyNew = true }) : this;
+
     /// <summary>Handles a store that has lost writes or has moved, and a key that another node has too.</summary>
     /// <remarks>A node cannot tell whether its twin has stopped or is only cut off, so no other cause replaces that pause.</remarks>
     /// <param name="cause">What has happened.</param>
@@ -66,7 +76,7 @@ internal sealed record VoteMemory(SealerWait? Wait, SealerWait? Suspended, bool 
     /// <summary>Handles a vote or block of the key that the store does not record.</summary>
     /// <remarks>There can be more of them than this one. A sealer that waits expects them, and its wait goes on unchanged.</remarks>
     public VoteMemory SeeOwnSignature(DateTimeOffset now) =>
-        Standing is Standing.Waits or Standing.Paused ? this : Begin(new SealerWait(WaitCause.UsedKey, now));
+        HasCause || Standing == Standing.Paused ? this : Begin(new SealerWait(WaitCause.UsedKey, now));
 
     /// <summary>Ends a wait or a try if the node has found out enough.</summary>
     public VoteMemory Learn(Findings found, DateTimeOffset now)
@@ -74,11 +84,19 @@ internal sealed record VoteMemory(SealerWait? Wait, SealerWait? Suspended, bool 
         // Two nodes with one key would each take the other's chain, and then both vote.
         if (found.IsKeyConnected || Standing is Standing.Votes or Standing.Paused) return this;
 
-        // The key may have voted at a standby while this node was down, and the store cannot know that.
-        if (Wait is not { } wait) return this with { HasTriedNodes = found.Contact == PeerContact.Complete || found.HasTriedLongEnough };
+        if (Wait is not { } wait) return TryNodes(found, now);
 
         // A sealer that has lost its disk would begin a second chain.
         if (found.AwaitsChain) return this;
+
+        // Neither time nor the answers of known nodes prove that an only sealer has all of its final blocks.
+        if (found.Goal == WaitGoal.Operator && !(Standing == Standing.Tries && wait.IsFirstStart))
+        {
+            if (Standing == Standing.Tries) return this with { Wait = wait with { Cause = WaitCause.UsedKey } };
+            var isCleared = wait.IsAfterStop
+                && found is { Contact: not PeerContact.Trying, LacksConfiguredPeers: false, LacksBlocks: false };
+            return isCleared ? End(found, isPartial: false) : this;
+        }
 
         var isLong = found.Goal == WaitGoal.ChainsOrTimeout && now - wait.Since >= SealerWait.LongestWithoutVotes;
         if (Standing == Standing.Tries)
@@ -111,6 +129,13 @@ internal sealed record VoteMemory(SealerWait? Wait, SealerWait? Suspended, bool 
         beginsList ? new(Wait ?? Suspended, null, HasTriedNodes: false) : this with { Suspended = null };
 
     private static VoteMemory Begin(SealerWait wait) => new(wait, null, HasTriedNodes: false);
+
+    /// <summary>The store cannot know whether the key has voted at a standby meanwhile, or the disk was rolled back.</summary>
+    private VoteMemory TryNodes(Findings found, DateTimeOffset now) =>
+        found.Contact == PeerContact.Complete ? this with { HasTriedNodes = true }
+        : found is { HasTriedLongEnough: true, Goal: WaitGoal.Operator, WasStoppedLong: true, LacksConfiguredPeers: true }
+            ? Begin(new SealerWait(WaitCause.UsedKey, now) { IsAfterStop = true })
+        : this with { HasTriedNodes = found.HasTriedLongEnough };
 
     /// <param name="found">What has ended the wait.</param>
     /// <param name="isPartial">Whether that relies on the chains of others, which the node cannot follow beyond a stop block yet.</param>
@@ -146,6 +171,15 @@ internal sealed record Findings
 
     /// <summary>Whether a gateway has run for <see cref="VoteMemory.LongestTry"/>, or for <see cref="VoteMemory.LongestRedial"/>.</summary>
     public bool HasTriedLongEnough { get; init; }
+
+    /// <summary>Whether the only sealer was last free to vote more than <see cref="SealerWait.LongestQuickStop"/> ago.</summary>
+    public bool WasStoppedLong { get; init; }
+
+    /// <summary>Whether a configured peer has neither answered nor been declared lost, or no gateway names those peers.</summary>
+    public bool LacksConfiguredPeers { get; init; }
+
+    /// <summary>Whether the node knows of blocks that it has not got.</summary>
+    public bool LacksBlocks { get; init; }
 
     /// <summary>Whether another node answers that proves this sealer's key.</summary>
     public bool IsKeyConnected { get; init; }

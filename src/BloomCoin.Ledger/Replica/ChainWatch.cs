@@ -51,6 +51,7 @@ internal sealed class ChainWatch(
     public async Task Look(ChainWriter chain, ChainVotes? votes, Func<Task<SyncStatus>> sync, Func<Task<bool>> hasPayments)
     {
         ReportFinality(chain, votes, time.GetUtcNow());
+        if (votes is not null) await ReportWait(chain, votes);
         if (parameters.Definition is not { } network) return;
         if (votes is not null)
             conditions.Report(ConditionKind.VotesSplit, await votes.Splits.Describe(network, votes.State.Final.Height, chain.Tip.Height));
@@ -83,14 +84,12 @@ internal sealed class ChainWatch(
         {
             IsStarting = votes.Recovery.Status.IsStarting(votes.Uptime),
             Stop = votes.Gate.Stop,
-            AwaitsChain = votes.AwaitsChain(chain.Tip.Height),
             Proofs = parameters.Proofs,
             IsRunning = key => votes.IsRunning(key) || HasSealedLately(chain.End, key),
         };
         conditions.Report(ConditionKind.SealerKeyTwice, report.DescribeEvidence(votes.Evidence.Recent) ?? Keys.Describe());
         var jump = Own is null ? null : votes.Gate.FindClockJump(chain.Stored.Best.Timestamp);
         conditions.Report(ConditionKind.ClockDiffers, SealerClock.Describe(jump));
-        conditions.Report(ConditionKind.SealerWaits, report.DescribeWait(votes.Recovery.Status, votes.Uptime));
         conditions.Report(ConditionKind.SealerNotVoting, report.DescribeAbsent(votes.Turnout));
         conditions.Report(ConditionKind.SealerLate, report.DescribeLate(votes.Turnout));
         conditions.Report(ConditionKind.SealerNotConnected, report.DescribeUnconnected(votes.Gate.Attendance.FindUnconnected()));
@@ -102,12 +101,24 @@ internal sealed class ChainWatch(
         ReportKnownNodes(parameters.Definition!, votes, chain.Stored.Best.Id);
     }
 
+    private async Task ReportWait(ChainWriter chain, ChainVotes votes)
+    {
+        var (state, status) = (votes.State, votes.Recovery.Status);
+        var final = Own is not null && state.Wait is not null ? await store.ReadOutlines(state.Final.Height, 1) : [];
+        var report = new WaitReport(parameters.Definition!, state, chain.Stored.Best.Id, status)
+        {
+            FinalTime = final.Count > 0 ? TimeOf(final[0]) : null,
+            IsRunning = key => votes.IsRunning(key) || HasSealedLately(chain.End, key),
+        };
+        conditions.Report(ConditionKind.SealerWaits, Own is { } key ? report.Describe(key, votes.Uptime) : null);
+    }
+
     /// <remarks>Most nodes without a key serve strangers and never become the sealer, so their full list is no fault.</remarks>
     private void ReportKnownNodes(NetworkDefinition network, ChainVotes votes, BlockId tip)
     {
         var report = new KnownNodesReport(votes.State, votes.Gate.News);
         var needsList = Own is { } key && votes.State.IsSealer(network, key) && votes.State.Wait is null
-            && SealerWait.GetGoal(key, votes.State.ScopeAt(tip).InCharge(network, tip.Height + 1)) == WaitGoal.Chains;
+            && SealerWait.GetGoal(key, votes.State.ScopeAt(tip).InCharge(network, tip.Height + 1)) is WaitGoal.Chains or WaitGoal.Operator;
         conditions.Report(ConditionKind.NodeIdTwice, report.DescribeSharedId());
         conditions.Report(ConditionKind.KnownNodesFull, needsList ? report.DescribeFull() : null);
     }

@@ -1,4 +1,3 @@
-using BloomCoin.Chain;
 using BloomCoin.Keys;
 using BloomCoin.Phases.Kuramoto;
 
@@ -14,14 +13,11 @@ public sealed record MinerSettings(PrivateKey? Key, KuramotoProfile Profile, dou
     /// <summary>The number of miners that this silo starts in the cluster; 0 on a silo that does not mine.</summary>
     public int Miners { get; init; }
 
-    /// <summary>Whether a sealer that <see cref="MayHaveLostChain"/> waits for a peer's chain or for its operator.</summary>
-    public bool GuardsEmptyStore { get; init; }
+    /// <summary>
+    /// Returns whether the only founder may begin the chain on an empty store, and uses that permission up. Null if it needs none.
+    /// </summary>
+    public Func<bool>? ClaimFirstStart { get; init; }
 
     /// <summary>Whether this process has made the key, so that the sealer need not wait for nodes that have votes of it.</summary>
     public bool IsKeyUnused { get; init; }
-
-    /// <summary>Returns whether this sealer alone would make block 1 final for a network that is too old to have none.</summary>
-    public bool MayHaveLostChain(NetworkDefinition network, int tipHeight, DateTimeOffset now) =>
-        tipHeight == 0 && network.Sealers is [var founder] && founder == Key?.Address && !NetworkKeys.IsPublic(founder)
-        && now - DateTimeOffset.FromUnixTimeSeconds(network.GenesisTime) > TimeSpan.FromDays(1);
 }

@@ -37,15 +37,20 @@ internal static class FinalityJson
     {
         public override SealerWait Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
         {
-            var (cause, since, exactCause, isKeyNew) = JsonSerializer.Deserialize(ref reader, FinalityJsonContext.Default.WaitFields)!;
-            return new SealerWait(exactCause ?? cause, since) { IsKeyNew = isKeyNew };
+            var fields = JsonSerializer.Deserialize(ref reader, FinalityJsonContext.Default.WaitFields)!;
+            return new SealerWait(fields.ExactCause ?? fields.Cause, fields.Since)
+            {
+                IsKeyNew = fields.IsKeyNew,
+                IsFirstStart = fields.IsFirstStart,
+                IsAfterStop = fields.IsAfterStop,
+            };
         }
 
         public override void Write(Utf8JsonWriter writer, SealerWait value, JsonSerializerOptions options) => JsonSerializer.Serialize(
             writer,
             value.Cause <= WaitCause.LostWrites
-                ? new(value.Cause, value.Since, null, value.IsKeyNew)
-                : new(WaitCause.Restored, value.Since, value.Cause, value.IsKeyNew),
+                ? new(value.Cause, value.Since, null, value.IsKeyNew, value.IsFirstStart, value.IsAfterStop)
+                : new(WaitCause.Restored, value.Since, value.Cause, value.IsKeyNew, value.IsFirstStart, value.IsAfterStop),
             FinalityJsonContext.Default.WaitFields);
     }
 
@@ -67,7 +72,8 @@ internal static class FinalityJson
 internal sealed record ListFields(int Quorum, IReadOnlyList<Hash256> Sealers, Hash256? Parent);
 
 /// <summary>The stored form of a <see cref="SealerWait"/>.</summary>
-internal sealed record WaitFields(WaitCause Cause, DateTimeOffset Since, WaitCause? ExactCause, bool IsKeyNew);
+internal sealed record WaitFields(
+    WaitCause Cause, DateTimeOffset Since, WaitCause? ExactCause, bool IsKeyNew, bool IsFirstStart, bool IsAfterStop);
 
 [JsonSourceGenerationOptions(
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull, UseStringEnumConverter = true,

@@ -25,9 +25,6 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
     /// <inheritdoc cref="ChainParameters.Proofs"/>
     public IReadOnlyList<AmendmentProof> Proofs { get; init; } = [];
 
-    /// <inheritdoc cref="Findings.AwaitsChain"/>
-    public bool AwaitsChain { get; init; }
-
     /// <summary>Whether the node's own sealer does not vote yet, and will do so by itself.</summary>
     public bool IsStarting { get; init; }
 
@@ -35,47 +32,6 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
     public required Func<Hash256, bool> IsRunning { get; init; }
 
     private IReadOnlyList<SealerList> InCharge(int height) => state.ScopeAt(tip).InCharge(network, height);
-
-    /// <summary>Says why the sealer neither seals nor votes, and what ends that.</summary>
-    /// <param name="recovery">Where the sealer stands.</param>
-    /// <param name="uptime">The time since the chain's writer has started.</param>
-    public string? DescribeWait(RecoveryStatus recovery, TimeSpan uptime)
-    {
-        if (own is not { } key || recovery.Standing == Standing.Votes || !state.IsSealer(network, key)) return null;
-        var sealer = $"The sealer {Stall.Short(key)}";
-        if (recovery.Standing == Standing.Paused)
-        {
-            return $"{sealer} neither seals nor votes, because a node that had started earlier was connected with the same key. Stop this "
-                + "node. To keep this node instead, stop the other node permanently, and then run bloom resume here";
-        }
-
-        if (AwaitsChain && state.Wait is not null)
-        {
-            return $"{sealer} does not begin a new chain, because its database has no block and {network.Name} is over a day old. Check "
-                + "the setting of the database, restore a backup, or connect the node to one that has the chain, with that node's file "
-                + "(bloom network export). Only if the network has never had a block, run bloom resume";
-        }
-
-        if (recovery.IsKeyConnected)
-            return $"{sealer} neither seals nor votes while another node is connected with the same key. Stop one of the two nodes";
-
-        if (recovery.Standing == Standing.Tries || state.Wait is not { } wait)
-        {
-            return recovery.IsStarting(uptime) ? null
-                : $"{sealer} {(state.Wait is null ? "has started" : "is new to this database")}, and waits until the node has tried its "
-                    + "peers and seeds and has their blocks. Check that a gateway runs";
-        }
-
-        var cause = wait.Cause switch
-        {
-            WaitCause.Restored => "its database was restored from a backup",
-            WaitCause.LostWrites => "its database has lost writes",
-            WaitCause.Moved => "its database is a copy, or has failed over while the node did not run",
-            _ => "its key may have signed blocks or votes that its database does not record",
-        };
-        return $"{sealer} may have forgotten what it has signed, because {cause}. It neither seals nor votes, and waits until "
-            + DescribeGoal(key, wait, recovery);
-    }
 
     /// <summary>Names the sealers without which blocks become final, and of which there is no sign of life.</summary>
     public string? DescribeAbsent(Turnout turnout) => DescribeSilent(turnout, areRunning: false, "without a vote of");
@@ -195,27 +151,6 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
     private string Advise(IReadOnlyList<Hash256> silent) => string.Join(". ", silent.GroupBy(IsRunning).Select(keys => keys.Key
         ? $"Running, but late: {Name([.. keys])}. Run bloom status there, which names a slow disk, a wrong clock or a pause"
         : $"No sign of life: {Name([.. keys])}. A sealer must run with this definition, and reach the others"));
-
-    private string DescribeGoal(Hash256 key, SealerWait wait, RecoveryStatus recovery)
-    {
-        const string Risk = "can revert final payments that exist only on";
-        var lists = InCharge(tip.Height + 1);
-        var goal = SealerWait.GetGoal(key, lists);
-        if (goal == WaitGoal.FinalBlock)
-        {
-            var absent = lists.SelectMany(list => list.Sealers).Distinct().Where(other => !IsRunning(other)).ToList();
-            return $"a block that is dated after {Stall.Format(wait.NewAfter)} has become final without it. "
-                + (absent.Count > 0 ? $"Start the other sealers, and connect this node to them: {Name(absent, MostListed)}. " : "")
-                + $"If too many of the other sealers are lost, or were restored too, run bloom resume, which {Risk} unreachable nodes";
-        }
-
-        var until = $"it has the chain of all other nodes that it knows{(goal == WaitGoal.Chains ? "" : ", for at most a minute")}. ";
-        return until + (recovery.Nodes.Count > 0 ? KnownNodesReport.DescribeAwaited(recovery.Nodes)
-            : goal == WaitGoal.Chains && !recovery.HasTriedLongEnough
-                ? $"It gives further nodes {VoteMemory.LongestRedial.TotalSeconds:0} s from the start of its gateway to connect"
-            : $"Start the other nodes, and connect this node to them. If this lasts although all of them run, or they are lost, run "
-                + $"bloom resume, which {Risk} unreachable nodes");
-    }
 
     private IReadOnlyList<Hash256> FindWithoutVote(Turnout turnout, SealerList list) =>
         turnout.FindWithoutVote(list, Math.Max(state.Final.Height + 1, tip.Height - 1 - Round.CountLiars(list)));

@@ -18,17 +18,17 @@ internal sealed class KnownNodesReport(FinalityState state, PeerNews news)
     private bool IsFull => _known.Count >= KnownNode.Limit;
 
     /// <summary>Names the nodes that a sealer waits for, and says what to do about them.</summary>
-    public static string DescribeAwaited(IReadOnlyList<ListedNode> awaited)
+    public static string DescribeAwaited(IReadOnlyList<ListedNode> awaited) =>
+        $"It waits for: {Name(awaited)}. Start these nodes, and connect this node to them. If one is lost for good, name it with "
+        + "bloom lost, which can revert final payments that exist only on that node. If one has got another database, do so only once "
+        + $"the new one is connected{(IsLong(awaited) ? ". bloom lost --all takes an IP address" : "")}";
+
+    /// <summary>Names the nodes that have not answered, and explains their labels.</summary>
+    public static string Name(IReadOnlyList<ListedNode> awaited)
     {
-        var isLong = awaited.Sum(node => node.Label.Length + 2) > LongestList;
-        List<string> sentences =
-        [
-            $"It waits for: {(isLong ? SumUp(awaited) : string.Join(", ", awaited.Select(node => node.Label)))}",
-            "Start these nodes, and connect this node to them",
-            "If one is lost for good, name it with bloom lost, which can revert final payments that exist only on that node",
-            "If one has got another database, do so only once the new one is connected",
-        ];
-        if (isLong) sentences.Add("bloom nodes lists all, and bloom lost --all takes an IP address");
+        var isLong = IsLong(awaited);
+        List<string> sentences = [isLong ? SumUp(awaited) : string.Join(", ", awaited.Select(node => node.Label))];
+        if (isLong) sentences.Add("bloom nodes lists all");
         if (awaited.Any(node => node.Record?.IsOriginal == true))
             sentences.Add($"@{KnownNode.Backup} marks the node that this database comes from");
         if (awaited.FirstOrDefault(node => node.Record?.Copies is not null)?.Record is { Id: { } id, Copies: { } copies })
@@ -81,6 +81,8 @@ internal sealed class KnownNodesReport(FinalityState state, PeerNews news)
             + "restored sealer could take one for the other. Stop the copy, run bloomcoin --mark-restored there, and start it again"
             + (isOwn ? "" : $". Then run bloom forget {ListedNode.Shorten(id)} here");
     }
+
+    private static bool IsLong(IReadOnlyList<ListedNode> awaited) => awaited.Sum(node => node.Label.Length + 2) > LongestList;
 
     /// <summary>Counts the absent nodes of each IP address, and names as many others as fit.</summary>
     private static string SumUp(IReadOnlyList<ListedNode> awaited)

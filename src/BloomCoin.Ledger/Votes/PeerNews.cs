@@ -21,6 +21,9 @@ internal sealed record PeerNews
     /// <inheritdoc cref="SyncStatus.Dialled"/>
     public IReadOnlyList<DialledPeer> Dialled { get; init; } = [];
 
+    /// <summary>Whether no gateway reports, so that <see cref="Dialled"/> says nothing.</summary>
+    public bool LacksGateway { get; init; }
+
     /// <summary>The connections that are chosen or examined.</summary>
     public IReadOnlyList<ConnectedNode> Nodes { get; init; } = [];
 

@@ -13,8 +13,12 @@ namespace BloomCoin.Ledger.Votes;
 /// <param name="key">The sealer's key; null if the node has none.</param>
 /// <param name="voter">The rules of finality, with the stored state.</param>
 /// <param name="time">The clock.</param>
-internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider time)
+/// <param name="claimFirstStart">See <see cref="Sealing.MinerSettings.ClaimFirstStart"/>.</param>
+internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider time, Func<bool> claimFirstStart)
 {
+    /// <summary>The time between two records of <see cref="FinalityState.RanAt"/>.</summary>
+    private static readonly TimeSpan HeartbeatPeriod = TimeSpan.FromSeconds(10);
+
     private readonly DateTimeOffset _started = time.GetUtcNow();
 
     /// <summary>The declarations that the next step stores; null if the operator has made no new one.</summary>
@@ -24,6 +28,9 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
 
     private WaitCause? _doubt;
     private bool _hasStarted, _hasTriedNodes, _hasSeenOwnBlock, _isResumed;
+
+    /// <summary>What the first step has claimed, for its repetitions; null before it.</summary>
+    private bool? _isFirstStart;
 
     /// <summary>The result of the last stored step. May be read on any thread.</summary>
     public RecoveryStatus Status => _status;
@@ -79,8 +86,7 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
     /// <param name="network">The definition of the step.</param>
     /// <param name="tree">The stored blocks.</param>
     /// <param name="news">The news of peers.</param>
-    /// <param name="awaitsChain">See <see cref="Findings.AwaitsChain"/>.</param>
-    public async Task<Assessment> Assess(NetworkDefinition network, IBlockTree tree, PeerNews news, bool awaitsChain)
+    public async Task<Assessment> Assess(NetworkDefinition network, IBlockTree tree, PeerNews news)
     {
         var (state, now) = (voter.State, time.GetUtcNow());
         var memory = new VoteMemory(state.Wait, state.SuspendedWait, _hasTriedNodes);
@@ -100,6 +106,9 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
             memory = key is null ? memory.StartWithoutKey(HasVoted(state), now) : memory.StartWithSameKey(now);
         }
 
+        // Any start uses the permission up, because a founder whose store has the chain must not keep it for an empty one.
+        if (!_hasStarted && IsFounder(network) && (_isFirstStart ??= claimFirstStart()) && tree.Tip.Height == 0)
+            memory = memory.PermitFirstStart();
         if (_doubt is { } cause && state.Key is not null) memory = memory.Suspect(cause, isKeyNew, now);
         if (_hasSeenOwnBlock) memory = memory.SeeOwnSignature(now);
         if (_isResumed && key is not null) memory = memory.Resume();
@@ -107,7 +116,7 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
         if (key is not null && memory.Standing != Standing.Votes)
         {
             var found = await Examine(network, state with { Wait = memory.Wait }, tree, news.Under(network, memory.Wait));
-            memory = memory.Learn(found with { AwaitsChain = awaitsChain }, now);
+            memory = memory.Learn(found, now);
         }
 
         return new Assessment(With(state, memory), memory, MayVote: key is not null && memory.Standing == Standing.Votes);
@@ -119,6 +128,13 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
         var (state, memory, now) = (step.State, before.Memory, time.GetUtcNow());
         if (step.StaysFinal is not null || state.Final != before.State.Final) memory = memory.SeeFinal(step.StaysFinal is not null);
         if (step.HasFoundOwnVote) memory = memory.SeeOwnSignature(now);
+        var isOnlySealer = FindGoal(network, state, step.Tip) == WaitGoal.Operator;
+        if (isOnlySealer && step.StaysFinal is not null && !HasVoted(state) && !WasSealer(network, state))
+            memory = memory.BecomeOnlySealer(now);
+
+        var ranAt = isOnlySealer ? before.State.RanAt : null;
+        if (isOnlySealer && memory.Standing == Standing.Votes && !((now - ranAt)?.Duration() < HeartbeatPeriod)) ranAt = now;
+        if (ranAt != state.RanAt) state = state with { RanAt = ranAt };
 
         // A sealer that does not vote must not forget the nodes that it waits for, and strangers must not add to them.
         var (known, lost) = (before.State.KnownNodes, before.State.Lost);
@@ -128,7 +144,7 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
     }
 
     /// <summary>Takes over a step that is stored.</summary>
-    public void Apply(NetworkDefinition network, Assessment step, PeerNews news, int tipHeight, bool awaitsChain)
+    public void Apply(NetworkDefinition network, Assessment step, PeerNews news, BlockId tip)
     {
         var (state, standing) = (step.State, step.Memory.Standing);
         (_hasStarted, _hasTriedNodes, _doubt, _hasSeenOwnBlock, _isResumed) = (true, step.Memory.HasTriedNodes, null, false, false);
@@ -136,10 +152,14 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
         Nodes.Apply();
 
         var isHeld = key is { } own && standing is Standing.Tries or Standing.Waits && state.IsSealer(network, own);
-        var awaited = isHeld ? Ask(network, state, tipHeight, news).ListAwaited() : [];
-        var mayLackBlocks = isHeld && (standing == Standing.Waits || awaited.Count > 0 || (awaitsChain && state.Wait is not null));
+        var awaited = isHeld ? Ask(network, state, tip.Height, news).ListAwaited() : [];
+        var awaitsChain = AwaitsChain(network, state, tip.Height);
+        var mayLackBlocks = isHeld && (standing == Standing.Waits || awaited.Count > 0 || awaitsChain);
         _status = new RecoveryStatus(standing, awaited, mayLackBlocks)
         {
+            AwaitsChain = awaitsChain,
+            NeedsResume = awaitsChain
+                || (standing == Standing.Waits && !state.Wait!.IsAfterStop && FindGoal(network, state, tip) == WaitGoal.Operator),
             HasTriedLongEnough = news.HasTriedLongEnough,
             IsKeyConnected = isHeld && network.HasVotes && news.IsConnected(key!.Value),
             IsCatchingUp = news.IsBehind,
@@ -173,6 +193,15 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
 
     private bool WasSealer(NetworkDefinition network, FinalityState state) => FinalListOf(network, state)?.Contains(key!.Value) == true;
 
+    /// <summary>Returns whether the key alone seals the first block, and is secret.</summary>
+    private bool IsFounder(NetworkDefinition network) => network.Sealers is [var only] && only == key && !NetworkKeys.IsPublic(only);
+
+    private bool AwaitsChain(NetworkDefinition network, FinalityState state, int tipHeight) =>
+        tipHeight == 0 && IsFounder(network) && state.Wait is { IsFirstStart: false, IsAfterStop: false };
+
+    private WaitGoal? FindGoal(NetworkDefinition network, FinalityState state, BlockId tip) =>
+        key is { } own ? SealerWait.GetGoal(own, state.ScopeAt(tip).InCharge(network, tip.Height + 1)) : null;
+
     private async Task<Findings> Examine(NetworkDefinition network, FinalityState state, IBlockTree tree, PeerNews news)
     {
         var (own, lists) = (key!.Value, state.ScopeAt(tree.Tip).InCharge(network, tree.Tip.Height + 1));
@@ -191,6 +220,10 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
             HasChainsOfPeers = !isTrying && hasBlocks && !witnesses.IsOnlySealer && news.Nodes.Any(peer => peer.IsExamined)
                 && (witnesses.HaveDialledAnswered || witnesses.HaveSealersAnswered),
             HasTriedLongEnough = news.HasTriedLongEnough,
+            WasStoppedLong = (time.GetUtcNow() - state.RanAt)?.Duration() > SealerWait.LongestQuickStop,
+            LacksConfiguredPeers = news.LacksGateway || witnesses.SilentConfiguredPeers.Any(),
+            LacksBlocks = !hasBlocks,
+            AwaitsChain = AwaitsChain(network, state, tree.Tip.Height),
             IsKeyConnected = network.HasVotes && news.IsConnected(own),
             IsInCharge = lists.Any(list => list.Contains(own)),
             WasSealer = WasSealer(network, state),
@@ -241,6 +274,12 @@ internal sealed record RecoveryStatus(Standing Standing, IReadOnlyList<ListedNod
     /// <summary>The labels of <see cref="Nodes"/>.</summary>
     public IReadOnlyList<string> Awaited => [.. Nodes.Select(node => node.Label)];
 
+    /// <inheritdoc cref="Findings.AwaitsChain"/>
+    public bool AwaitsChain { get; init; }
+
+    /// <summary>Whether the key is the only sealer, and no answer of a known node can let it go on.</summary>
+    public bool NeedsResume { get; init; }
+
     /// <inheritdoc cref="Findings.HasTriedLongEnough"/>
     public bool HasTriedLongEnough { get; init; }
 
@@ -249,5 +288,5 @@ internal sealed record RecoveryStatus(Standing Standing, IReadOnlyList<ListedNod
 
     /// <summary>Returns whether the sealer is in the part of each start that ends by itself, as after a silo has failed.</summary>
     /// <param name="uptime">The time since the chain's writer has started.</param>
-    public bool IsStarting(TimeSpan uptime) => Standing == Standing.Tries && (uptime < LongestStart || IsCatchingUp);
+    public bool IsStarting(TimeSpan uptime) => Standing == Standing.Tries && !AwaitsChain && (uptime < LongestStart || IsCatchingUp);
 }

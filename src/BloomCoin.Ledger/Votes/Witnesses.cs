@@ -30,6 +30,10 @@ internal sealed class Witnesses(NetworkDefinition network, FinalityState state, 
     /// <summary>Whether the sealer has the chains of other sealers, and of all of them. Every quorum then includes one of those.</summary>
     public bool HaveSealersAnswered => !IsOnlySealer && OtherSealers.TrueForAll(news.IsConnected);
 
+    /// <summary>The addresses of the configured peers that have not answered. Seeds are left out: one can be this node itself.</summary>
+    public IEnumerable<string> SilentConfiguredPeers =>
+        SilentAddresses.Intersect(news.Dialled.Where(peer => peer.IsConfigured).Select(peer => peer.Address));
+
     private List<Hash256> OtherSealers => field ??=
     [
         .. network.Changes.SelectMany(entry => entry.Sealers).Union(network.Sealers)
@@ -47,6 +51,7 @@ internal sealed class Witnesses(NetworkDefinition network, FinalityState state, 
     /// <summary>Returns one entry for each node that the sealer still waits for.</summary>
     public IReadOnlyList<ListedNode> ListAwaited()
     {
+        if (state.Wait?.IsAfterStop == true) return [.. SilentConfiguredPeers.Select(ListedNode.Of)];
         var (nodes, connected) = (SilentNodes.ToList(), KnownNodes.ListConnected(news));
         return
         [

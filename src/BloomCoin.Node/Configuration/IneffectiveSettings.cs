@@ -25,7 +25,7 @@ internal static class IneffectiveSettings
         var mining = configuration.Bind<MiningOptions>(MiningOptions.Section);
         if (mining.KeyFile is null || !configuration.Bind<NodeOptions>(NodeOptions.Section).Roles.HasFlag(SiloRoles.Compute)) yield break;
         if (network.Definition is null) yield return (KeyFile, $"does not seal: {network.Name} can only be followed");
-        else if (mining.Enabled == false) yield return (KeyFile, $"does not seal: {Enabled} is false, {AsInCluster}");
+        else if (mining.Enabled == false) yield return (KeyFile, $"does not seal: {Enabled} is false");
     }
 
     /// <summary>Finds OpenTelemetry's own variables for the address and the protocol, unless they agree with the node's settings.</summary>

@@ -19,9 +19,6 @@ internal static class NodeConfiguration
     /// </summary>
     private const string DefaultTokenVariable = "BLOOM_DEFAULT_TOKEN";
 
-    /// <summary>The package's default for <see cref="MiningOptions.GuardEmptyStore"/>, which yields to the operator's file too.</summary>
-    private const string DefaultGuardVariable = "BLOOM_DEFAULT_GUARD";
-
     /// <summary>The first parts of keys that belong to the framework.</summary>
     private static readonly string[] FrameworkRoots = ["Logging", "environment", "contentRoot", "applicationName"];
 
@@ -43,7 +40,7 @@ internal static class NodeConfiguration
             name.Replace("__", ":", StringComparison.Ordinal) is var key
             && (key.StartsWith($"{NodeOptions.Section}:", StringComparison.OrdinalIgnoreCase)
                 || IgnoredSettings.PlaceOfVariable(key) is not null));
-        foreach (var name in settings.Concat([EnvironmentVariable, SettingsVariable, DefaultTokenVariable, DefaultGuardVariable]))
+        foreach (var name in settings.Concat([EnvironmentVariable, SettingsVariable, DefaultTokenVariable]))
             System.Environment.SetEnvironmentVariable(name, null);
     }
 
@@ -81,8 +78,6 @@ internal static class NodeConfiguration
         if (FileOf(environment) is { } file) sources.AddJsonFile(file, optional: false);
         if (System.Environment.GetEnvironmentVariable(DefaultTokenVariable) is { } token)
             sources.AddInMemoryCollection([new($"{HttpOptions.Section}:{nameof(HttpOptions.Token)}", token)]);
-        if (System.Environment.GetEnvironmentVariable(DefaultGuardVariable) is { } guard)
-            sources.AddInMemoryCollection([new($"{MiningOptions.Section}:{nameof(MiningOptions.GuardEmptyStore)}", guard)]);
         if (SettingsFile is { } own && Path.GetPathRoot(own) is { } root)   // the usual provider does not find a name that begins with a dot
             sources.AddJsonFile(new PhysicalFileProvider(root, ExclusionFilters.None), own[root.Length..], optional: false, reloadOnChange: false);
         try

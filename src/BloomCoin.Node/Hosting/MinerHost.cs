@@ -71,6 +71,21 @@ internal sealed record MiningPlan(int Miners, MinerSettings Settings)
         var isEnabled = mining.Enabled ?? (parameters == ChainParameters.Devnet || mining.KeyFile is not null);
         if (!isEnabled || parameters.Definition is null || !roles.HasFlag(SiloRoles.Compute)) return new MiningPlan(0, settings);
         var key = KeyFiles.ReadSealerKey(mining) ?? PrivateKey.OfDevnet();
-        return new(mining.Miners, settings with { Key = key, Miners = mining.Miners, GuardsEmptyStore = mining.GuardEmptyStore });
+        return new(mining.Miners, settings with { Key = key, Miners = mining.Miners });
+    }
+
+    /// <summary>Returns the plan of a sealer that begins a chain only with the network's <see cref="FirstStartFile"/>.</summary>
+    /// <param name="node">Names the definition, beside which that file is.</param>
+    /// <param name="mining">Says whether the file is needed.</param>
+    /// <param name="genesis">The genesis hash.</param>
+    public MiningPlan GuardFirstStart(NodeOptions node, MiningOptions mining, Hash256 genesis)
+    {
+        string?[] folders =
+            [Path.GetDirectoryName(Path.GetFullPath(node.Network)), Environment.GetEnvironmentVariable(FirstStartFile.FolderVariable)];
+        return this with { Settings = Settings with { ClaimFirstStart = Claim } };
+
+        bool Claim() =>
+            folders.Any(folder => folder is [_, ..] && FirstStartFile.TryConsume(folder, genesis, TimeProvider.System.GetUtcNow()))
+            || !mining.GuardEmptyStore;
     }
 }

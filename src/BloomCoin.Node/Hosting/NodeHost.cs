@@ -97,7 +97,8 @@ internal sealed class NodeHost : IAsyncDisposable
         var storage = await NodeStorage.Open(configuration, parameters, CancellationToken.None);
         try
         {
-            var plan = MiningPlan.From(mining, configuration.Bind<GossipOptions>(GossipOptions.Section), node.Roles, parameters);
+            var plan = MiningPlan.From(mining, configuration.Bind<GossipOptions>(GossipOptions.Section), node.Roles, parameters)
+                .GuardFirstStart(node, mining, parameters.GenesisHash);
             var key = KeyFiles.ReadNodeKey(node, mining, plan.Settings.Key);
             var limits = Surroundings.OfProcess();
             if (storage.DataDirectory is null)

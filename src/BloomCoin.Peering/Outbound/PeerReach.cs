@@ -21,7 +21,11 @@ public sealed record PeerReach(IReadOnlyList<DialTarget> Configured, IReadOnlyLi
             .. from target in All
                let peer = Array.Find(report.Peers, peer => peer.Connection == target.Connection)
                    ?? Array.Find(report.Peers, peer => peer.Node is not null && peer.Node == target.Node)
-               select new DialledPeer(target.Address, peer?.Name) { Connection = peer?.Connection },
+               select new DialledPeer(target.Address, peer?.Name)
+               {
+                   Connection = peer?.Connection,
+                   IsConfigured = Configured.Any(configured => configured.Address == target.Address),
+               },
         ],
     };
 }

@@ -15,7 +15,7 @@ internal sealed class Remedies(World world, List<Machine> nodes, Operators opera
 
     private TimeSpan _calm;
 
-    /// <param name="followsAllAdvice">False to run only <c>bloom lost</c>, so that no other remedy hides a fault.</param>
+    /// <param name="followsAllAdvice">False to attend only to waits that need an operator, so that no other remedy hides a fault.</param>
     public void Begin(bool followsAllAdvice) => world.Time.Schedule(Period, () =>
     {
         if (troubles.IsOver) _calm += Period;
@@ -24,6 +24,7 @@ internal sealed class Remedies(World world, List<Machine> nodes, Operators opera
             if (node.Running is not { } silo) continue;
             if (followsAllAdvice) Attend(node, silo);
             if (_calm >= ResumeAfter) DeclareLost(silo);
+            if (MayResumeOnlySealer(silo)) Resume(silo);
         }
 
         Begin(followsAllAdvice);
@@ -64,6 +65,14 @@ internal sealed class Remedies(World world, List<Machine> nodes, Operators opera
             Connect(silo, other => awaited.Any(entry => Names(entry, other)));
         }
     }
+
+    /// <summary>Returns whether an only sealer waits for its operator, and has the chains of all nodes that it knows.</summary>
+    private static bool MayResumeOnlySealer(Silo silo) => silo.Votes is
+    {
+        Recovery.Status: { NeedsResume: true, Nodes: [], HasTriedLongEnough: true, IsKeyConnected: false },
+        Gate.News: { Contact: not PeerContact.Trying, HasRefusedBlocks: false },
+        Voter.Wanted: null,
+    };
 
     /// <summary>Runs <c>bloom lost</c> for the awaited nodes that have left, or have got another database.</summary>
     private void DeclareLost(Silo silo)

@@ -11,7 +11,7 @@ internal static class ResumeRoute
         api.MapPost("/resume", Resume).Requires(Right.Operate)
             .WithName("resumeSealer").WithSummary("Ends the wait of a sealer that may have forgotten its votes").WithTags("Chain")
             .WithDescription("If the sealer has forgotten votes, final blocks can be undone. "
-                + "Use this route only when all sealers were restored, or the others are lost.");
+                + "An only sealer needs this route after a restore. Others need it only when too many were restored or are lost.");
         api.MapPost("/lost/{**node}", DeclareLost).Requires(Right.Operate)
             .WithName("declareLost").WithSummary("Lets a waiting sealer stop waiting for one node").WithTags("Chain")
             .WithDescription("Final blocks that exist only on that node can be undone.")

@@ -10,7 +10,10 @@ public sealed class ReleasedSurfaceTests
     /// <summary>
     /// Lines of a failure that are no break, each with a comment that says why: for example, a key that has moved to FormerSettings.
     /// </summary>
-    private static readonly string[] Accepted = [];
+    private static readonly string[] Accepted =
+    [
+        "Bloom:Mining:GuardEmptyStore: default `false`",   // an only sealer began a second chain, on which coins were spent again
+    ];
 
     private static readonly string[] Pages = ["bloom.md", "conditions.md", "configuration.md", "http.md", "telemetry.md"];
 

@@ -171,7 +171,9 @@ internal sealed class Deployment : IAsyncDisposable
         var data = Path.Combine(_folder.FullName, $"{Guid.NewGuid()}");
         if (key is not null) KeyFile.Create($"{data}.key", key);
         if (key is not null && _agents is not null) await _agents.Add($"{data}.key");
-        string[] mining = key is null ? [] : ["--Bloom:Mining:Enabled=true", $"--Bloom:Mining:KeyFile={data}.key"];
+        string[] mining = key is null
+            ? []
+            : ["--Bloom:Mining:Enabled=true", $"--Bloom:Mining:KeyFile={data}.key", "--Bloom:Mining:GuardEmptyStore=false"];
         var node = await NodeUnderTest.Ready(
             program ?? NodeUnderTest.Program,
             [$"--Bloom:Network={NetworkFile}", $"--Bloom:Http:Token={Token}", $"--Bloom:DataDirectory={data}", .. mining, .. settings]);

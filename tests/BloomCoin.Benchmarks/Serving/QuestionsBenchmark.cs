@@ -67,6 +67,7 @@ internal static class QuestionsBenchmark
                     $"--Bloom:Network={folder}/network.json", $"--Bloom:Http:Token={Token}",
                     "--Bloom:Mining:Enabled=true", $"--Bloom:Mining:KeyFile={folder}/sealer.key", .. settings,
                 ]);
+                (await http.PostAsync(node.Api("resume"), null)).EnsureSuccessStatusCode().Dispose();   // the store has no vote of the key
                 await Eventually.True("the sealer has made the blocks final", async () =>
                     (await http.GetFromJsonAsync(node.Api("blocks?limit=1"), ApiJson.Default.BlockPage))!.Blocks[0].Confirmations!.Final);
                 Console.WriteLine($"\n| {store}: {Count:n0} payments | ms: median of {Asked} | first | KB |\n|---|---|---|---|");

@@ -18,6 +18,9 @@ public sealed class VoteMemoryTests
 
     private static readonly Findings OfSealer = Everything with { WasSealer = true };
 
+    private static readonly Findings AfterStop =
+        new() { Goal = WaitGoal.Operator, HasTriedLongEnough = true, WasStoppedLong = true, LacksConfiguredPeers = true };
+
     /// <summary>The columns of the table.</summary>
     private static readonly VoteMemory[] States =
     [
@@ -47,6 +50,10 @@ public sealed class VoteMemoryTests
         ["new final block"] = Learn(new() { FinalWithoutKey = Before.AddSeconds(16) }),
         ["twin answers"] = Learn(Everything with { IsKeyConnected = true }),
         ["guarded store"] = Learn(Everything with { AwaitsChain = true }),
+        ["only sealer"] = Learn(Everything with { Goal = WaitGoal.Operator }),
+        ["first start"] = memory => memory.PermitFirstStart().Learn(Everything with { Goal = WaitGoal.Operator }, Now),
+        ["alone after a stop"] = Learn(AfterStop),
+        ["becomes only sealer"] = memory => memory.BecomeOnlySealer(Now),
     };
 
     [Theory]
@@ -71,6 +78,10 @@ public sealed class VoteMemoryTests
     [InlineData("new final block    ", "Votes          ", "Tries          ", "Tries NewKey   ", "Votes          ", "Paused")]
     [InlineData("twin answers       ", "Votes          ", "Tries          ", "Tries NewKey   ", "Waits Restored ", "Paused")]
     [InlineData("guarded store      ", "Votes          ", "Votes          ", "Tries NewKey   ", "Waits Restored ", "Paused")]
+    [InlineData("only sealer        ", "Votes          ", "Votes          ", "Waits UsedKey  ", "Waits Restored ", "Paused")]
+    [InlineData("first start        ", "Votes          ", "Votes          ", "Votes          ", "Waits Restored ", "Paused")]
+    [InlineData("alone after a stop ", "Votes          ", "Waits UsedKey! ", "Waits UsedKey  ", "Waits Restored ", "Paused")]
+    [InlineData("becomes only sealer", "Waits UsedKey! ", "Waits UsedKey! ", "Tries NewKey   ", "Waits Restored ", "Paused")]
     public void Each_event_leads_from_each_state_to_its_cell(string happens, params string[] cells) =>
         Assert.Equal(cells.Select(cell => cell.Trim()), States.Select(state => Describe(Events[happens.Trim()](state))));
 
@@ -125,6 +136,19 @@ public sealed class VoteMemoryTests
         Assert.Null(With(WaitCause.NewKey).Learn(found, Now).Suspended);
         Assert.Null(With(WaitCause.Restored).Learn(found, Now).Suspended);
         Assert.Equal(hasStopBlock, States[3].StartWithNewKey(wasSealer: false, Now).Learn(found, Now).Suspended is not null);
+    }
+
+    [Fact]
+    public void Answers_end_the_wait_after_a_long_stop_unless_anything_else_has_happened()
+    {
+        var (stopped, answered) = (States[1].Learn(AfterStop, Now), Everything with { Goal = WaitGoal.Operator });
+        Assert.Equal(Standing.Votes, stopped.StartWithSameKey(Now).Learn(answered, Now).Standing);
+
+        Findings[] incomplete =
+            [answered with { LacksConfiguredPeers = true }, answered with { LacksBlocks = true }, answered with { Contact = default }];
+        Assert.All(incomplete, found => Assert.Equal(stopped, stopped.Learn(found, Now.AddDays(30))));
+        string[] causes = ["start without key", "sealer's key comes", "other key comes", "store has moved", "own signature"];
+        Assert.All(causes, cause => Assert.Equal(Standing.Waits, Events[cause](stopped).Learn(answered, Now.AddDays(30)).Standing));
     }
 
     private static VoteMemory With(WaitCause cause) => new(new SealerWait(cause, Before), null, HasTriedNodes: false);

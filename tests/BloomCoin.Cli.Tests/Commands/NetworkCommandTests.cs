@@ -138,10 +138,11 @@ public sealed class NetworkCommandTests : IDisposable
     }
 
     [Theory, InlineData("1", true), InlineData("3", false)]
-    public async Task An_only_sealer_comes_with_what_a_restore_can_lose(string sealers, bool isSaid)
+    public async Task An_only_sealer_comes_with_its_first_start_and_with_what_a_lost_disk_means(string sealers, bool isSaid)
     {
         Assert.Equal(0, await _app.Run("network", "new", Folder, "--sealers", sealers));
-        Assert.Equal(isSaid, _app.Output.Contains("can lose the last final payments", StringComparison.Ordinal));
+        Assert.Equal(isSaid, _app.Output.Contains("If its disk is lost, so are the final payments", StringComparison.Ordinal));
+        Assert.Equal(isSaid ? 1 : 0, Directory.GetFiles(Folder, "first-start-*").Length);
     }
 
     [Fact]

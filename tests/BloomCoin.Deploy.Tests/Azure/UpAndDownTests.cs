@@ -48,7 +48,7 @@ public sealed class UpAndDownTests : IDisposable
         GuidePage.Run(
             "sh", ["-c", "mv exported.json network.json; mv new.key sealer-1.key; rm treasury.key"], _cloud.PathOf(Kept("network")));
         _cloud["claim"] = "500Gi";
-        Assert.Matches(@"final +yes", await _cloud.Succeed("up"));
+        Assert.Matches(@"final +yes", await _cloud.Succeed("up", answer: "yes"));   // the new key waits for bloom resume
         Assert.Contains("storage: 500Gi", _cloud["manifests.yaml"], StringComparison.Ordinal);
     }
 
@@ -230,13 +230,17 @@ public sealed class UpAndDownTests : IDisposable
     }
 
     [Fact]
-    public async Task Up_lets_a_sealer_begin_the_chain_of_an_old_network_only_at_its_first_start()
+    public async Task Up_begins_the_chain_of_a_new_network_and_leaves_any_later_wait_to_the_operator()
     {
-        _cloud["late"] = "";
+        _cloud["waits"] = "";
         await _cloud.Succeed("up --yes");
         Assert.Contains("bloom resume --yes", _cloud.Calls);
-        await _cloud.Succeed("up");
-        Assert.DoesNotContain("bloom resume --yes", _cloud.Calls);
+
+        _cloud["waits"] = "";
+        var (code, lines) = await _cloud.Run("up --yes");
+        Assert.True(code != 0 && lines.Contains("the sealer still waits", StringComparison.Ordinal), lines);
+        await _cloud.Succeed("up", answer: "yes");
+        Assert.False(_cloud.Has("waits"));
     }
 
     [Fact]
@@ -375,7 +379,7 @@ public sealed class UpAndDownTests : IDisposable
         Assert.All(manifests.Of<V1Deployment>(), silos => Assert.Equal(20 * 60, silos.Spec.ProgressDeadlineSeconds));
         Assert.All(manifests.Silos, silo => Assert.Equal("read", Setting(silo, "Cluster__ClientRights")));
         var trial = manifests.WorkloadNamed("compute");
-        Assert.Equal("true", Setting(trial, "Mining__GuardEmptyStore"));
+        Assert.DoesNotContain("GuardEmptyStore", yaml, StringComparison.Ordinal);
         Assert.Equal("3800", Setting(trial, "Storage__CapacityGiB"));
         Assert.Equal("300000", Setting(manifests.WorkloadNamed("gateway"), "Gateway__BandwidthLimit"));
         Assert.Equal(3, manifests.Of<ScaledObject>().Single().Spec.MaxReplicaCount);

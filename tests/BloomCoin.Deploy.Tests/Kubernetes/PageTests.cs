@@ -19,7 +19,7 @@ public sealed class PageTests
     public static TheoryData<string> Commands =>
     [
         .. GuidePage.Kubernetes.Commands.Union(
-            GuidePage.Azure.Commands.Where(command => command.Split(' ') is ["kubectl", "apply", ..]
+            GuidePage.Azure.Commands.Where(command => command.Split(' ') is ["kubectl", "apply", ..] or ["deploy/kubernetes/begin", _]
                 or ["kubectl", "--namespace", _, not ("get" or "patch"), ..]),
             StringComparer.Ordinal),
     ];
@@ -48,6 +48,17 @@ public sealed class PageTests
                 {
                     GuidePage.Kubernetes.Bloom(string.Join(' ', arguments[..^1]), folder.Root);
                     Assert.NotEmpty(Directory.GetFileSystemEntries(folder.Root));
+                }
+
+                break;
+            case ["deploy/kubernetes/begin", var network]:
+                using (var copy = Overlay.CopyWithNetworks())
+                {
+                    File.CreateSymbolicLink(copy.Path("kubectl"), "/bin/echo");
+                    string[] begin =
+                        [$"PATH={copy.Root}:/usr/bin:/bin", RepositoryFile.Path("deploy/kubernetes/begin"), copy.Path(network)];
+                    Assert.Matches("(?s)rollout status deployment/gateway.* bloom resume --yes", GuidePage.Run("env", begin));
+                    Assert.DoesNotContain("bloom resume", GuidePage.Run("env", begin));
                 }
 
                 break;

@@ -48,6 +48,7 @@ public sealed class TrialTests : IDisposable
         Assert.All(ClusterCalls, call => Assert.StartsWith($"kubectl {kubeconfig} --context kind-bloomcoin ", call));
         Assert.Matches("network new .* --coins 1000000 --min-block-time 200ms", Read("calls"));
         Assert.Matches("(?m)^dev bloom pay .* --wait$", Read("calls"));
+        Assert.Single(Calls, IsResume);
         Assert.Empty(MistakeTests.Findings(Read("manifests.yaml")));
         Assert.All(Applied.Silos, silo => Assert.Equal("read", silo.Silo.Env.Single(one => one.Name == Rights).Value));
         var network = Read("data/kubernetes/kind/network/network.json");
@@ -55,6 +56,7 @@ public sealed class TrialTests : IDisposable
         _copy.Write("image", new string('b', 64));
         await Run(0, "");
 
+        Assert.DoesNotContain(Calls, IsResume);
         Assert.Equal("bloomcoin:dev-bbbbbbbbbbbb bloomcoin:dev\n", Read("loaded"));
         Assert.All(Applied.Silos.SelectMany(silo => silo.Containers), one => Assert.Equal("bloomcoin:dev-bbbbbbbbbbbb", one.Image));
         Assert.Contains(Applied.Of<V1ConfigMap>(), map => map.Data.Values.Contains(network));
@@ -63,6 +65,8 @@ public sealed class TrialTests : IDisposable
         await Run(0, "");
 
         Assert.NotEqual(network, Read("data/kubernetes/kind/network/network.json"));
+
+        static bool IsResume(string call) => call.EndsWith("bloom resume --yes", StringComparison.Ordinal);
     }
 
     [Fact]

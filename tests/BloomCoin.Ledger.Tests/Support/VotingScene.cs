@@ -70,6 +70,9 @@ internal sealed class VotingScene : IReplicaHost, IAsyncDisposable
 
     public bool HasAddresses { get; set; }
 
+    /// <summary>Whether the next activation finds the file that lets an only founder begin the chain.</summary>
+    public bool MayBeginChain { get; set; } = true;
+
     /// <summary>Returns the node's key as the next activation gets it.</summary>
     public Func<PrivateKey, PrivateKey> OpenKey { get; set; } = key => key;
 
@@ -194,7 +197,7 @@ internal sealed class VotingScene : IReplicaHost, IAsyncDisposable
     {
         var (before, own) = (Voting, key is { } letter ? OpenKey(_keys[letter - 'a']) : null);
         Conditions = new SiloConditions(Time);
-        var miner = new MinerSettings(own, KuramotoProfile.Standard, 0, TimeSpan.FromSeconds(1));
+        var miner = new MinerSettings(own, KuramotoProfile.Standard, 0, TimeSpan.FromSeconds(1)) { ClaimFirstStart = ClaimFirstStart };
         var (log, metrics) = (NullLogger<ChainWatch>.Instance, new ChainMetrics(new TestMeters(), Time));
         var setup = new ReplicaSetup(_chain, _coins, _votes, Network, Time, new VerifiedTransactions(), metrics, Conditions, log, miner);
         _replica = new ChainReplica(setup with { Cores = Cores }, this, log);
@@ -301,6 +304,12 @@ internal sealed class VotingScene : IReplicaHost, IAsyncDisposable
     Task<bool> IReplicaHost.HasAddresses() => Task.FromResult(HasAddresses);
 
     Task<bool> IReplicaHost.HasPayments() => Task.FromResult(false);
+
+    private bool ClaimFirstStart()
+    {
+        (var mayBegin, MayBeginChain) = (MayBeginChain, false);
+        return mayBegin;
+    }
 
     private string NewDirectory() => _folder.CreateSubdirectory(Path.GetRandomFileName()).FullName;
 }

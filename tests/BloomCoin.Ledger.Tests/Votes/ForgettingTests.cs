@@ -151,9 +151,9 @@ public sealed class ForgettingTests
         await Hear(node, new PeerNews { Nodes = NodesWithoutId.ListConnected(["10.0.0.1", "shop"], [], [new("sealer:8333", "10.0.0.1")]) });
         var alone = new PeerNews { Dialled = [new("sealer:8333", null)] };
         await node.Restart('b');
-        Assert.Contains("It waits for: sealer:8333, shop. ", await node.Read(ConditionKind.SealerWaits));   // before any gateway reports
+        Assert.Contains("No answer from: sealer:8333, shop. ", await node.Read(ConditionKind.SealerWaits));   // before any gateway reports
         await node.Meet(PeerContact.Partial, alone);
-        Assert.Contains("It waits for: sealer:8333, shop. ", await node.Read(ConditionKind.SealerWaits));
+        Assert.Contains("No answer from: sealer:8333, shop. ", await node.Read(ConditionKind.SealerWaits));
         Assert.False((await node.Voting.DeclareLost("bank")).IsLost);
         Assert.Equal(["shop"], (await node.Voting.DeclareLost("sealer:8333")).Awaited);
 
@@ -161,7 +161,8 @@ public sealed class ForgettingTests
         Assert.True(node.Writer.End.IsSealingHeld);
         Assert.True((await node.Voting.DeclareLost("sealer:8333")).IsLost);
         await node.Meet(PeerContact.Partial, alone with { Nodes = Connected.Named("shop") });
-        Assert.False(node.Writer.End.IsSealingHeld);
+        Assert.Equal((true, 0), (node.Writer.End.IsSealingHeld, node.Votes.Recovery.Status.Nodes.Count));
+        await node.Voting.Resume();
         Assert.Equal(["shop"], node.State.KnownNodes!.Select(known => known.Name));
     }
 
@@ -290,9 +291,9 @@ public sealed class ForgettingTests
         node.Time.Advance(TimeSpan.FromDays(30));
 
         await Hear(node, new PeerNews { Nodes = Connected.Named("bank") });
-        Assert.Equal(waits, node.Writer.End.IsSealingHeld);
+        Assert.Equal(waits ? ["shop"] : [], node.Votes.Recovery.Status.Awaited);
         await Hear(node, new PeerNews { Nodes = Connected.Named("bank", "shop") });
-        Assert.False(node.Writer.End.IsSealingHeld);
+        Assert.Empty(node.Votes.Recovery.Status.Awaited);
     }
 
     [Fact]
@@ -340,6 +341,7 @@ public sealed class ForgettingTests
     public async Task An_empty_store_tries_as_long_as_a_restart_unless_all_other_sealers_answer(string keys, string answering, bool tries)
     {
         await using var node = await VotingScene.Start(keys, quorum: (keys.Length / 2) + 1);
+        node.MayBeginChain = true;
         await node.Empty();
         var news = new PeerNews { Nodes = Connected.Named([.. node.Keys(answering).Select(key => $"{key}")]) };
         await node.Voting.ReportPeers(

@@ -31,7 +31,13 @@ public sealed class HundredSealersTests
     {
         var state = new FinalityState(Block, Block) { Key = Sealers[0].Address, Wait = new(WaitCause.UsedKey, Now) };
 
-        AssertFits(ReportOf(state).DescribeWait(new(Standing.Waits, [], MayLackBlocks: true), TimeSpan.FromHours(1)), " and 74 more");
+        var report = new WaitReport(Network, state, Block, new(Standing.Waits, [], MayLackBlocks: true))
+        {
+            FinalTime = Now,
+            IsRunning = key => key == state.Key,
+        };
+
+        AssertFits(report.Describe(Sealers[0].Address, TimeSpan.FromHours(1)), " and 74 more");
     }
 
     private static FinalityReport ReportOf(FinalityState state) =>

@@ -74,7 +74,7 @@ public sealed class KnownNodesTests : IAsyncLifetime
         Assert.Equal([(true, false), (false, false), (false, true)], Listed.Select(node => (node.IsLost, node.IsAwaited)));
 
         await Hear(Peer('2'), Peer('3'));
-        Assert.False(Waits);
+        await ResumeWithAllAnswers();
         Assert.Equal([Second, Third], Listed.Select(node => node.Name));
         Assert.Null(_node.State.Lost);
     }
@@ -105,7 +105,7 @@ public sealed class KnownNodesTests : IAsyncLifetime
     }
 
     [Theory, InlineData(25, true), InlineData((7 * 24) - 1, true), InlineData(7 * 24, false)]
-    public async Task An_absent_node_is_known_for_a_week(int hours, bool waits)
+    public async Task An_absent_node_is_known_for_a_week(int hours, bool isKnown)
     {
         await Hear(Peer('1'), Peer('2'));
         _node.Time.Advance(TimeSpan.FromHours(hours));
@@ -113,7 +113,7 @@ public sealed class KnownNodesTests : IAsyncLifetime
         await Restore();
         await Hear(Peer('2'));
 
-        Assert.Equal(waits, Waits);
+        Assert.Equal(isKnown ? [First] : [], Awaited);
     }
 
     [Fact]
@@ -146,10 +146,10 @@ public sealed class KnownNodesTests : IAsyncLifetime
         await _node.Restart();
         await Hear(Peer('1'));
         Assert.NotEqual(shop, _node.Voting.GetView().NodeId);
-        Assert.Matches($"It waits for: {ListedNode.Shorten(shop)}@backup. .*comes from$", await _node.Read(ConditionKind.SealerWaits));
+        Assert.Matches($"No answer from: {ListedNode.Shorten(shop)}@backup. .*comes from", await _node.Read(ConditionKind.SealerWaits));
 
         await Hear(Peer('1') with { Id = shop });
-        Assert.False(Waits);
+        await ResumeWithAllAnswers();
     }
 
     [Theory, InlineData(true), InlineData(false)]
@@ -160,16 +160,17 @@ public sealed class KnownNodesTests : IAsyncLifetime
         await _node.Restart();
         await Hear();
 
-        Assert.False(Waits);
+        await ResumeWithAllAnswers();
     }
 
     [Fact]
-    public async Task A_former_database_is_lost_without_its_address_and_the_status_says_when()
+    public async Task A_former_database_is_lost_without_its_address()
     {
         await Hear(Peer('1', at: Standby));
         await Restore();
         await _node.Meet(PeerContact.Partial, new PeerNews { Dialled = [new(Standby, null)] });
-        Assert.Contains("another database, do so only once the new one is connected", await _node.Read(ConditionKind.SealerWaits));
+        Assert.Contains($"No answer from: {Standby}. ", await _node.Read(ConditionKind.SealerWaits));
+        Assert.Contains("do so only once the new one is connected", KnownNodesReport.DescribeAwaited(_node.Votes.Recovery.Status.Nodes));
 
         Assert.Equal([Standby], (await _node.Voting.DeclareLost("1111111111111111")).Awaited);
         Assert.True(Waits);
@@ -213,12 +214,13 @@ public sealed class KnownNodesTests : IAsyncLifetime
         await Restore();
         await Hear(Peer('1') with { IsExamined = false });
         var status = await _node.Read(ConditionKind.SealerWaits);
-        Assert.Matches($"It waits for: {First}, {Standby}, 62 nodes at {Router}. .*--all takes an IP address$", status);
+        Assert.Contains($"No answer from: {First}, {Standby}, 62 nodes at {Router}. bloom nodes lists all", status);
+        Assert.EndsWith("--all takes an IP address", KnownNodesReport.DescribeAwaited(_node.Votes.Recovery.Status.Nodes));
 
         Assert.False((await _node.Voting.DeclareAllLost("10.0.0.2")).IsLost);
         Assert.Equal([First, Standby], (await _node.Voting.DeclareAllLost(Router)).Awaited);
         await Hear(Peer('1'), Peer('2', at: Standby));
-        Assert.False(Waits);
+        await ResumeWithAllAnswers();
     }
 
     [Fact]
@@ -230,7 +232,7 @@ public sealed class KnownNodesTests : IAsyncLifetime
         await _node.Restart(key: null);
         await _node.Restart();
 
-        Assert.Matches(" and 5. more. .*and each must answer$", await _node.Read(ConditionKind.SealerWaits));
+        Assert.Matches(" and 5. more. .*and each must answer.* run bloom resume$", await _node.Read(ConditionKind.SealerWaits));
     }
 
     [Fact]
@@ -250,7 +252,7 @@ public sealed class KnownNodesTests : IAsyncLifetime
         await Hear(both with { Nodes = [both.Nodes[0], both.Nodes[1] with { FinalHeight = 1 }] });
         Assert.Equal([First], Awaited);
         await Hear(both);
-        Assert.False(Waits);
+        await ResumeWithAllAnswers();
     }
 
     [Theory, InlineData(true), InlineData(false)]
@@ -286,7 +288,7 @@ public sealed class KnownNodesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_restored_sealer_that_knows_nobody_goes_on_after_the_longest_pause_of_a_dialling_node_despite_its_address_book()
+    public async Task A_restored_sealer_that_knows_nobody_says_for_the_longest_pause_of_a_dialling_node_that_nodes_may_come()
     {
         await Hear(Peer('1'));
         await Hear();
@@ -297,11 +299,11 @@ public sealed class KnownNodesTests : IAsyncLifetime
         await survey.Run();
         _node.Time.Advance(Peering.Outbound.ReconnectBackoff.LongestForConfigured + TimeSpan.FromSeconds(1));
         await survey.Run();
-        Assert.EndsWith("to connect", await _node.Read(ConditionKind.SealerWaits));
+        Assert.Contains("Nodes may still be connecting", await _node.Read(ConditionKind.SealerWaits));
 
         _node.Time.Advance(TimeSpan.FromSeconds(2));
         await survey.Run();
-        Assert.False(Waits);
+        await ResumeWithAllAnswers();
     }
 
     [Fact]
@@ -324,6 +326,15 @@ public sealed class KnownNodesTests : IAsyncLifetime
     private Task Hear(params ConnectedNode[] peers) => Hear(new PeerNews { Nodes = peers });
 
     private Task Hear(PeerNews news) => _node.Meet(PeerContact.Complete, news);
+
+    /// <summary>No answer ends the wait of an only sealer, but its status says when none is missing.</summary>
+    private async Task ResumeWithAllAnswers()
+    {
+        Assert.True(Waits);
+        Assert.Contains("No node that it knows is missing", await _node.Read(ConditionKind.SealerWaits));
+        await _node.Voting.Resume();
+        Assert.False(Waits);
+    }
 
     private async Task Restore()
     {

@@ -102,6 +102,7 @@ public sealed class ChangingPageTests : IDisposable
         Assert.Equal("there are no open proposals", await Follow(network[0], "bloom network proposals"));
         Assert.Contains("give that to the node now", await Follow(network[0], "bloom network propose --remove OLD", "--yes"));
         await InstallKey(network, 0);
+        await Bloom.Resume(network[0]);
         await network.Pay(0);
 
         await using (var client = await Bloom.Connect(network[0]))

@@ -1,5 +1,6 @@
 using System.Runtime.Versioning;
 using BloomCoin.Chain;
+using BloomCoin.Keys;
 using BloomCoin.Node.Hosting;
 using BloomCoin.Node.Tests.Processes;
 using Npgsql;
@@ -17,10 +18,7 @@ public sealed class EmptyStoreTests(PostgreSqlServer server)
     public async Task A_founder_that_has_lost_its_disk_and_has_the_first_file_waits_for_the_chain()
     {
         await using var network = new RelayedNetwork(nodes: 2, plain => Old(plain) with { Sealers = [plain.Sealers[0]], Quorum = 1 });
-        await StartGuarded(network);
-        await network.AwaitReason(0, Waits);
-        Assert.Equal(0, (await Bloom.Run(network[0], "resume", "--yes")).Code);
-        await network.Start(1);
+        await network.Start(network.All);
         var (_, adopted) = await Bloom.Run(network[0], "network", "propose", "--add", $"{network.Files.Keys[1].Address}", "--yes");
         var (x, y) = network.Rivals();
         await network.Seal(0, x);
@@ -30,7 +28,7 @@ public sealed class EmptyStoreTests(PostgreSqlServer server)
         network.Divide();
         await network.Stop(0);
         foreach (var file in Directory.GetFiles(network.Stores[0].Directory)) File.Delete(file);
-        await StartGuarded(network);
+        await network.Start(0);
         await Eventually.True("it accepts the rival", () => network.Submit(0, y));
         await network.AwaitReason(0, "No block since");   // by now it would have sealed one
         await network.AwaitReason(0, Waits);
@@ -42,23 +40,84 @@ public sealed class EmptyStoreTests(PostgreSqlServer server)
             !(await Bloom.Run(network[1], "status")).Line.Contains("bloom network export", StringComparison.Ordinal));
     }
 
-    [Fact]
-    public async Task A_new_network_starts_although_the_store_is_guarded()
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task The_same_command_on_another_data_folder_begins_no_second_chain(bool isOld)
     {
-        await using var network = new RelayedNetwork(nodes: 1);
-        await StartGuarded(network);
+        await using var network = new RelayedNetwork(nodes: 1, isOld ? Old : null);
+        await network.Start(0);
+        var (x, y) = network.Rivals();
+        await network.Seal(0, x);
+        await network.Stop(0);
+
+        using (var other = NodeStore.Sqlite())
+        {
+            network[0] = await HostedNode.Start(network.SettingsOf(0, other));
+            await network.AwaitWaitBeside(0, y, $"{Waits}.* would lose every payment since 20.* run bloom resume");
+            await network.Stop(0);
+        }
+
+        await network.Start(0);
         await network.Pay(0);
+        await network.AwaitFinal([0], x);
     }
 
     [Fact]
-    public async Task Without_the_guard_an_old_network_starts_with_a_warning()
+    public async Task A_copy_of_the_folder_of_a_new_network_begins_no_chain()
     {
-        await using var network = new RelayedNetwork(nodes: 1, Old);
-        var node = await NodeProcess.Start(network.SettingsOf(0));
+        await using var network = new RelayedNetwork(nodes: 1);
+        var file = Assert.Single(Directory.GetFiles(Path.GetDirectoryName(network.Files.Network)!, "first-start-*"));
+        await Eventually.True("a new file has another time of creation", () =>
+        {
+            File.Delete($"{file}.copy");
+            File.Copy(file, $"{file}.copy");
+            return FileIdentity.Of(file) != FileIdentity.Of($"{file}.copy");
+        });
+        File.Move($"{file}.copy", file, overwrite: true);
+
+        await network.Start(0);
+
+        await network.AwaitWaitBeside(0, network.Rivals().X, Waits);
+    }
+
+    [Fact]
+    public async Task Without_the_guard_a_chain_begins_at_any_start_with_a_warning()
+    {
+        await using var network = new RelayedNetwork(nodes: 1);
+        File.Delete(Assert.Single(Directory.GetFiles(Path.GetDirectoryName(network.Files.Network)!, "first-start-*")));
+        var settings = network.SettingsOf(0);
+        var node = await NodeProcess.Start(settings with { More = [.. settings.More, "--Bloom:Mining:GuardEmptyStore=false"] });
         network[0] = node;
-        await node.Process.Line("Bloom:Mining:GuardEmptyStore=true");
+        await node.Process.Line("Bloom:Mining:GuardEmptyStore is false");
         await network.Pay(0);
         Assert.Matches(@"bloom_node_only_sealer\S* 1\b", await node.Metrics());   // which keeps BloomNoPeers silent
+    }
+
+    /// <summary>Follows "Move a node from SQLite to PostgreSQL" in install.md.</summary>
+    [Fact, Trait("Needs", "PostgreSQL")]
+    public async Task On_its_way_from_SQLite_to_a_cluster_the_sealer_waits_until_it_has_its_blocks_and_is_resumed()
+    {
+        await using var network = new RelayedNetwork(nodes: 1);
+        await network.Start(0);
+        var ((x, y), blocks) = (network.Rivals(), $"{network.Files.Network}.blocks");
+        await network.Seal(0, x);
+        await network.AwaitFinal([0], x);
+        await network.Stop(0);
+        network[0] = await HostedNode.Start(network.SettingsOf(0) with { RoundsPerSecond = null });
+        var tip = await network.TipOf(0);
+        Assert.Equal(0, (await Bloom.Run(network[0], "export", blocks)).Code);
+        await network.Stop(0);
+
+        using var store = NodeStore.PostgreSql(await server.CreateDatabase());
+        network[0] = await HostedNode.Start(network.SettingsOf(0, store));
+        await network.AwaitWaitBeside(0, y, Waits);
+        Assert.Equal(0, (await Bloom.Run(network[0], "import", blocks)).Code);
+        Assert.Equal(tip.Hash, (await network.TipOf(0)).Hash);
+        await Bloom.Resume(network[0], $"its tip is {tip.Height}");
+
+        await network.AwaitFinal([0], x);
+        await network.Pay(0);
+        Assert.Equal(0, (await Bloom.Run(network[0], "receipt", $"{x.Id}")).Code);
+        await network.Stop(0);
     }
 
     [Fact, Trait("Needs", "PostgreSQL")]
@@ -97,10 +156,4 @@ public sealed class EmptyStoreTests(PostgreSqlServer server)
     }
 
     private static NetworkDefinition Old(NetworkDefinition plain) => plain with { GenesisTime = plain.GenesisTime - (25 * 3600) };
-
-    private static async Task StartGuarded(RelayedNetwork network)
-    {
-        var settings = network.SettingsOf(0);
-        network[0] = await HostedNode.Start(settings with { More = [.. settings.More, "--Bloom:Mining:GuardEmptyStore=true"] });
-    }
 }

@@ -25,6 +25,7 @@ public sealed class EndingWaitsTests
         await File.WriteAllTextAsync(export, await Run(network[A], "export"), TestContext.Current.CancellationToken);
 
         await Start(network, B, settings => hasExport ? settings with { Network = export } : settings);
+        await Bloom.Resume(network[B], $"last final block is {stop.Height}, ");
         await network.Pay(B);
 
         await Eventually.True("the retired key is shut out", async () =>

@@ -54,7 +54,7 @@ public sealed class KnownNodesTrialTests : IAsyncDisposable
         }
 
         payments.Add(await LoseSealerAfterPaymentAt(Standby));
-        var awaited = (await AwaitStatus("It waits for: ")).Split("It waits for: ")[1].Split(". Start")[0].Split(", ");
+        var awaited = (await AwaitStatus("No answer from: ")).Split("No answer from: ")[1].Split(". Start")[0].Split(", ");
         Assert.Equal(5, awaited.Length);
         await Run(["lost", .. awaited.Except(names.Keys), "--yes"]);
         await _network.Stop(Sealer);   // the declarations stay
@@ -65,6 +65,7 @@ public sealed class KnownNodesTrialTests : IAsyncDisposable
             await Start(names[name]);
         }
 
+        await Bloom.Resume(_network[Sealer], Bloom.AllHaveAnswered);
         await _network.HealAndVerify();
         foreach (var payment in payments) await _network.AwaitFinal(_network.All, payment);
     }
@@ -93,6 +94,7 @@ public sealed class KnownNodesTrialTests : IAsyncDisposable
         await Eventually.Passes(async () => Assert.True(Assert.Single(await List()) is { Connected: true, Awaited: true, Copies: 2 }));
         await AwaitStatus("each must answer");
         await Start(Standby);
+        await Bloom.Resume(_network[Sealer], Bloom.AllHaveAnswered);
         await _network.Pay(Sealer, Standby, Shop);
         await _network.AwaitFinal([Sealer, Standby, Shop], payment);
     }

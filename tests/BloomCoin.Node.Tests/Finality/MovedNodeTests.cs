@@ -18,12 +18,13 @@ public sealed class MovedNodeTests : IAsyncDisposable
     private int _payments;
 
     [Theory, InlineData(1), InlineData(2), InlineData(3)]
-    public async Task A_sealer_that_is_moved_twice_by_the_steps_goes_on_by_itself(int sealers)
+    public async Task A_sealer_that_is_moved_twice_by_the_steps_goes_on(int sealers)
     {
         await Start(sealers);
         for (var move = 0; move < 2; move++)
         {
             await Move(keepsFormerSeed: false);
+            if (sealers == 1) await Bloom.Resume(_nodes[0], Bloom.AllHaveAnswered);
             await AwaitSealing();
             await Pay(_nodes[0]);
         }

@@ -37,12 +37,14 @@ public sealed class NodeIdTests : IAsyncDisposable
         Assert.Matches(@"^[0-9a-f]{16}@127\.0\.0\.1$", await AwaitLast(Sealer));
         await Start(Standby);
         await _network.AwaitFinal(_network.All, x);
+        await Bloom.Resume(_network[Sealer], Bloom.AllHaveAnswered);
         await _network.Pay(_network.All);
 
         await Stop(Sealer);
         await Start(Standby, hasKey: true);
         var during = await Offer(Shop);
         Assert.Equal(0, (await Bloom.Run(_network[Standby], "lost", await AwaitLast(Standby), "--yes")).Code);
+        await Bloom.Resume(_network[Standby]);
         await _network.AwaitFinal([Standby, Shop, Kiosk], during);
 
         var dialsStandby = $"--Bloom:Gateway:Connect:0=127.0.0.1:{_ports[Standby].Gateway}";
@@ -51,6 +53,7 @@ public sealed class NodeIdTests : IAsyncDisposable
         await Start(Standby);
         during = await Offer(Kiosk);
         await Start(Sealer, hasKey: true, dialsStandby);
+        await Bloom.Resume(_network[Sealer]);
         await _network.AwaitFinal(_network.All, during);
         await _network.HealAndVerify();
     }
@@ -72,6 +75,7 @@ public sealed class NodeIdTests : IAsyncDisposable
         await Eventually.True("only the seed is awaited", async () => (await ListAwaited(Sealer)).SequenceEqual([seed]));
 
         await Start(Seed);   // the usual search for peers skips an IP address that has dialled in
+        await Bloom.Resume(_network[Sealer], Bloom.AllHaveAnswered);
         await _network.Pay(Sealer, Shop, Seed);
         await _network.AwaitFinal([Sealer, Shop, Seed], x);
     }
@@ -134,7 +138,7 @@ public sealed class NodeIdTests : IAsyncDisposable
     {
         string[] awaited = [];
         await Eventually.True($"node {node} waits for one node", async () => (awaited = await ListAwaited(node)).Length == 1);
-        await _network.AwaitReason(node, $"It waits for: {awaited[0]}. ");
+        await _network.AwaitReason(node, $"No answer from: {awaited[0]}. ");
         return awaited[0];
     }
 }

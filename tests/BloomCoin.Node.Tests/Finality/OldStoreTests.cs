@@ -92,13 +92,14 @@ public sealed class OldStoreTests
         await network.Stop(Shop);
         await network.Stop(Sealer);
         var (_, line) = await ChildProcess.Run("BloomCoin.Node", ["--restore", backup, .. network.SettingsOf(Sealer, store).Arguments]);
-        Assert.Contains("name it with bloom lost", line, StringComparison.Ordinal);
+        Assert.Contains("until you run bloom resume", line, StringComparison.Ordinal);
         await network.Start(Sealer);
         await Eventually.True("it accepts the rival", () => network.Submit(Sealer, y));
-        await network.AwaitReason(Sealer, "@127.0.0.1. Start these nodes");
+        await network.AwaitReason(Sealer, "@127.0.0.1. Start all other nodes");
 
         await network.Start(Shop);
         await network.AwaitFinal(network.All, x);
+        await Bloom.Resume(network[Sealer]);
         await network.HealAndVerify();
     }
 
@@ -124,6 +125,7 @@ public sealed class OldStoreTests
 
         await network.AwaitFinal([Sealer], x, y);
         Assert.True(await network.IsFinal(Sealer, x));
+        await Bloom.Resume(network[Sealer]);
         await network.HealAndVerify();
     }
 

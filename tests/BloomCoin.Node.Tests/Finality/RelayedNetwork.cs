@@ -203,6 +203,16 @@ internal sealed class RelayedNetwork : IAsyncDisposable
         (await FinalityJudge.Ask(this[node], "status", ApiJson.Default.StatusFacts))?.Health?.Reasons
             .Any(reason => reason.Contains(text, StringComparison.Ordinal)) == true);
 
+    /// <summary>Gives a node a payment, and expects that its sealer holds the payment back for a reason that matches a pattern.</summary>
+    /// <remarks>The node reports that blocks are missing only after more time than any start of a sealer takes.</remarks>
+    public async Task AwaitWaitBeside(int node, Transaction payment, string pattern)
+    {
+        await Eventually.True($"node {node} accepts the payment", () => Submit(node, payment));
+        await AwaitReason(node, "No block since");
+        await Eventually.Passes(async () => Assert.Matches(pattern, (await Bloom.Run(this[node], "status")).Line));
+        Assert.Null(await BlockOf(node, payment));
+    }
+
     /// <summary>Returns the conditions that a node inside the test process knows.</summary>
     public IEnumerable<ConditionKind> ConditionsOf(int node) =>
         ((HostedNode)this[node]).Services.GetRequiredService<NodeConditions>().Active.Select(condition => condition.Kind);

@@ -46,6 +46,7 @@ public sealed partial class StandbyTests
             Assert.Equal(0, (await Bloom.Run(network[standby], "lost", name, "--yes")).Code);
         }
 
+        if (sealers == 1) await Bloom.Resume(network[standby]);
         await site.AwaitVoting(standby);
         await network.Pay(site.Nodes[1..]);
         if (sealers == 2) await site.RestoreSecond();
@@ -55,6 +56,7 @@ public sealed partial class StandbyTests
         await site.AwaitRecord(First);
         await site.Start(standby, hasKey: false);
         await site.Start(First, hasKey: true);
+        if (sealers == 1) await Bloom.Resume(network[First]);
         await site.AwaitVoting(First);
 
         if (sealers == 3) await network.Stop(1);   // so that the key's votes are needed
@@ -72,7 +74,7 @@ public sealed partial class StandbyTests
         await site.AwaitRecord(First);
         await network.Stop(First);
         await site.Start(standby, hasKey: true);
-        Assert.Equal(0, (await Bloom.Run(network[standby], "lost", await site.ReadAwaited(standby), "--yes")).Code);
+        await Bloom.Resume(network[standby]);
         var (x, y) = network.Rivals();
         await network.Seal(standby, x);
         await network.AwaitFinal([standby], x);
@@ -83,6 +85,7 @@ public sealed partial class StandbyTests
 
         await network.AwaitFinal([First], x, y);
         Assert.True(await network.IsFinal(First, x));
+        await Bloom.Resume(network[First]);
         await site.VerifyPayments(site.Nodes);
     }
 
@@ -105,7 +108,7 @@ public sealed partial class StandbyTests
         await site.VerifyPayments(site.Nodes);
     }
 
-    [GeneratedRegex("It waits for: (?<names>.*?)\\. Start", RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking)]
+    [GeneratedRegex("(It waits for|No answer from): (?<names>.*?)\\. Start", RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking)]
     private static partial Regex Awaited { get; }
 
     /// <summary>Sealers and a standby, which dials them. The last key of the network is the first sealer's key as a member.</summary>
@@ -172,7 +175,7 @@ public sealed partial class StandbyTests
 
         public async Task<string> ReadAwaited(int node)
         {
-            await Network.AwaitReason(node, "It waits for: ");
+            await Network.AwaitReason(node, sealers == 1 ? "No answer from: " : "It waits for: ");
             var status = await FinalityJudge.Ask(Network[node], "status", ApiJson.Default.StatusFacts);
             return Awaited.Match(string.Concat(status!.Health!.Reasons)).Groups["names"].Value;
         }

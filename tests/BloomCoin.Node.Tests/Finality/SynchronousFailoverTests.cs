@@ -42,7 +42,7 @@ public sealed class SynchronousFailoverTests
         sealer.Process.Kill();
         await network.Stop(Sealer);
 
-        await Restart(atTarget, () => network.AwaitReason(Sealer, "Start these nodes"));
+        await Restart(atTarget, () => network.AwaitReason(Sealer, "Then run bloom resume"));
         await Restart(promoted, async () =>
         {
             await network.Pay(Sealer);

@@ -66,6 +66,9 @@ public sealed class ScrapedNode : IAsyncLifetime
         await File.WriteAllTextAsync(definition, new NetworkDefinition("shop", now, 2, [key.Address], [], []) { Quorum = 1 }.ToJson());
         var tls = TlsCluster.Keys("Bloom:Cluster:Tls", _authority.Issue("silo")).Select(file => $"--{file.Key}={file.Value}");
         return await NodeProcess.Start(
-            new NodeSettings(_voterStore, definition, RoundsPerSecond: 100) { More = [$"--Bloom:Mining:KeyFile={keyFile}", .. tls] });
+            new NodeSettings(_voterStore, definition, RoundsPerSecond: 100)
+            {
+                More = [$"--Bloom:Mining:KeyFile={keyFile}", "--Bloom:Mining:GuardEmptyStore=false", .. tls],
+            });
     }
 }

@@ -11,6 +11,9 @@ namespace BloomCoin.Node.Tests.Processes;
 /// <summary>Runs <c>bloom</c> as a process or inside the test process, or connects a client application.</summary>
 internal static class Bloom
 {
+    /// <summary>What an only sealer says when it has the chains of all nodes that it knows, and has given others time to connect.</summary>
+    public const string AllHaveAnswered = "No node that it knows is missing";
+
     private const string Program = "cli/bloom", MayBeOutdated = "so its answers may be out of date", MayBeWrong = "so these figures may be wrong";
 
     private static readonly string[] PassingWarnings = [MayBeOutdated, MayBeWrong, "so its answers are out of date", "; trying again"];
@@ -48,6 +51,14 @@ internal static class Bloom
     /// <summary>Runs a command inside the test process with the node at an address.</summary>
     public static async Task<(int Code, string Line)> RunAt(string address, string? token, params string[] arguments) =>
         WithoutLag(await Run(address, token, typed: null, arguments));
+
+    /// <summary>Runs <c>bloom resume</c> at an only sealer, once its status says what can be lost, and has a text.</summary>
+    public static async Task Resume(TestNode node, string once = "it is the only sealer")
+    {
+        await Eventually.Passes(async () => Assert.Contains(once, (await Run(node, "status")).Line, StringComparison.Ordinal));
+        var (code, line) = await Run(node, "resume", "--yes");
+        Assert.True(code == 0 && line.Contains("the sealer seals and votes again", StringComparison.Ordinal), line);
+    }
 
     /// <summary>Runs a command that needs no node inside the test process.</summary>
     public static Task<(int Code, string Line)> RunWithoutNode(params string[] arguments) =>

@@ -23,6 +23,7 @@ internal sealed class OwnNetwork : IDisposable
         Definition = change?.Invoke(Definition) ?? Definition;
         File.WriteAllText(Network, Definition.ToJson());
         for (var i = 0; i < sealers; i++) KeyFile.Create(KeyPath(i), Keys[i]);
+        if (Definition.Sealers.Count == 1) FirstStartFile.Create(_folder, ChainParameters.Sealed(Definition).GenesisHash);
     }
 
     public NetworkDefinition Definition { get; }

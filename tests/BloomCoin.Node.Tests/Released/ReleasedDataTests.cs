@@ -69,7 +69,7 @@ public abstract class ReleasedDataTests(PostgreSqlServer server, StorageProvider
         await Eventually.True("the restored sealer waits", Waits);
         await using var standby = await HostedNode.Start(StandbyOf(sealer, network, other) with { Services = standbyLog.AddTo });
         await standbyLog.Await(HasId + standbyId);
-        await Eventually.True("the standby ends the wait", () => !Waits());
+        await Bloom.Resume(sealer, Bloom.AllHaveAnswered);
         await Succeed(Bloom.Run(sealer, network.Pay("after the restore")));
 
         bool Waits() => sealer.Services.GetRequiredService<NodeConditions>().Active.Any(one => one.Kind == ConditionKind.SealerWaits);
@@ -188,6 +188,9 @@ public abstract class ReleasedDataTests(PostgreSqlServer server, StorageProvider
             await Eventually.Passes(async () => Assert.Contains(awaited, (await Bloom.Run(sealer, "status")).Line));
             await Succeed(Bloom.Run(sealer, "lost", awaited, "--yes"));
         }
+
+        // The store has run without its key.
+        if (Chain.NetworkDefinition.Parse(await File.ReadAllBytesAsync(network.Definition)).HasVotes) await Bloom.Resume(sealer);
 
         await Eventually.Passes(async () => Assert.Equal(2 * Coin, await Balance(sealer)));
         if (written.Journal is { } journal)

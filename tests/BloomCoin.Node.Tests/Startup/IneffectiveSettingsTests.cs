@@ -13,8 +13,8 @@ public sealed class IneffectiveSettingsTests
     private const string Key = "--Bloom:Mining:KeyFile=sealer.key", Database = "--Bloom:Storage:ConnectionString=Host=db;Password=secret";
 
     [Theory]
-    [InlineData("Cluster", "Bloom:Mining:KeyFile", Key, Database)]
-    [InlineData("Cluster", null, Key, Database, "--Bloom:Mining:Enabled=true")]
+    [InlineData("Cluster", "Bloom:Mining:KeyFile", Key, Database, "--Bloom:Mining:Enabled=false")]
+    [InlineData("Cluster", null, Key, Database)]
     [InlineData("Cluster", null, Key, Database, "--Bloom:Roles=Gateway")]
     [InlineData("Production", "Bloom:Storage:ConnectionString", Key, Database)]
     [InlineData("Production", "Bloom:Mining:KeyFile", Key, "--Bloom:Network=mainnet")]

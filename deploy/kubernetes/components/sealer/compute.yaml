@@ -12,8 +12,6 @@ spec:
               value: "true"
             - name: Bloom__Mining__KeyFile
               value: /sealer/sealer.key
-            - name: Bloom__Mining__GuardEmptyStore
-              value: "true"
           volumeMounts:
             - name: sealer
               mountPath: /sealer

@@ -10,7 +10,7 @@ internal static class LostCommand
 
     private const string Description = """
         Lets a waiting sealer stop waiting for nodes that are lost for good. bloom status names the nodes that it waits for.
-        Unlike after bloom resume, the sealer still waits for all others.
+        The sealer still waits for all others. After a restore or a copy, an only sealer also needs bloom resume.
         """;
 
     private const string Risk = """
@@ -42,7 +42,7 @@ internal static class LostCommand
                 var lost = parsed.GetValue(all) ? $"the absent nodes at {answer.Node} count as lost" : $"{answer.Node} counts as lost";
                 code = context.End(ExitCode.Done, answer.Awaited.Count switch
                 {
-                    0 => $"{lost}, and the sealer waits for no other node",
+                    0 => $"{lost}, and the sealer waits for no other node; bloom status says whether it goes on",
                     <= MostNamed => $"{lost}; the sealer still waits for {string.Join(", ", answer.Awaited)}",
                     var count => $"{lost}; the sealer still waits for {count} nodes, which bloom nodes lists",
                 });

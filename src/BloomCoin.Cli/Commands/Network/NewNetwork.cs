@@ -66,7 +66,8 @@ internal static class NewNetwork
         "Under load, payments wait seconds for a block. For fast blocks, create the network with --min-block-time 200ms instead.";
 
     private const string OnlySealerNote = """
-        With one sealer, a restore or a switch to a standby can lose the last final payments, as an asynchronous replica of a database does.
+        The sealer begins the chain at its first start on this machine within a day. Otherwise it waits until you run bloom resume.
+        If its disk is lost, so are the final payments that no other node and no backup has.
         With three sealers on separate databases (--sealers 3), the loss of one loses no final payment.
         """;
 
@@ -109,6 +110,8 @@ internal static class NewNetwork
             var path = Path.Combine(folder, FileName);
             using (var file = new FileStream(path, FileMode.CreateNew)) DurableFile.Append(file, json);
             DurableFile.FlushName(path);
+            var permits = context.Variable(FirstStartFile.FolderVariable) is { Length: > 0 } other ? other : folder;
+            if (sealers == 1) FirstStartFile.Create(permits, network.GenesisHash);
 
             return context.Report($"created {folder} with the network definition and the keys of its sealers", sheet =>
             {

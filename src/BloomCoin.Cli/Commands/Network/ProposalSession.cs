@@ -186,6 +186,7 @@ internal sealed class ProposalSession(
             if (change.Sealers is not null) sheet.Add("file", $"at every sealer's node, {ReplaceFile}");
             if (open.Key is { } own && !ListAfter(change).Contains(Hash256.Parse(own)))
                 sheet.Add("note", "this node's key no longer seals. If a new key replaces it, give that to the node now, and restart it");
+            if (change.Sealers is [_]) sheet.Add("next", "a key that was no sealer before waits until you run bloom resume at its node");
         });
     }
 

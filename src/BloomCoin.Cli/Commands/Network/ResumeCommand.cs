@@ -7,14 +7,13 @@ namespace BloomCoin.Cli.Commands.Network;
 internal static class ResumeCommand
 {
     private const string Description = """
-        Ends the wait of a sealer that may have forgotten its votes, for example after a restore. bloom status says what it
-        waits for. Use it only when all sealers were restored, or the others are lost. If it names a node, bloom lost is safer.
+        Ends the wait of a sealer that may have forgotten its votes, for example after a restore. It shows what can be lost, and asks.
+        An only sealer needs this command. With several sealers, use it only when all were restored, or the others are lost.
         """;
 
     private const string Risk = """
-        This sealer may have forgotten blocks and votes of its own, and waits by itself until that can do no harm.
-        If it goes on now and contradicts them, payments that were final can be undone.
-        Resume it only if all sealers were restored or the others are lost, and first connect it to every node that is left.
+        If a sealer goes on without blocks and votes that it has forgotten, payments that were final can be undone.
+        First connect it to every node that is left. One of several sealers goes on by itself, unless too many are lost or were restored.
         """;
 
     public static Command Create(CommandContext context, NodeOption node)
@@ -23,6 +22,10 @@ internal static class ResumeCommand
         var command = new Verb("resume", Description, "bloom resume") { yes };
         command.SetAction((parsed, cancellation) => NodeCommand.Run(context, node, parsed, async api =>
         {
+            // The node's own words name the last final block, and the nodes that have not answered.
+            var status = await api.Get("status", ApiJson.Default.StatusFacts, cancellation);
+            foreach (var reason in status.Health?.Reasons ?? [])
+                await context.Error.WriteLineAsync(string.Concat(reason.Select(letter => char.IsControl(letter) ? ' ' : letter)));
             await context.Error.WriteLineAsync(Risk);
             if (!parsed.GetValue(yes) && !await context.Confirm("Resume?", cancellation))
                 return context.End(ExitCode.Refused, "nothing has changed: answer y to resume, or add --yes");

@@ -82,16 +82,36 @@ internal sealed class Attendant(Sites sites, FaultModel model, World world)
         {
             var named = sites.All.SelectMany(other => other.Stores).Where(store => store.Names.Contains(entry.Split('@')[0])).ToList();
             var living = named.Where(store => !store.IsGone && store.Site != site).Select(store => store.Site).ToList();
-            foreach (var other in living.Except(sites.FindInReach(site)).Where(other => sites.FindConnectedTime(site, other) is null))
-            {
-                if (other.Node.Running is { } peer && sites.AreLinked(site, other)) Connection.Open(silo.Gateways[0], peer.Gateways[0]);
-            }
-
-            var areHeard = living.TrueForAll(other => sites.FindConnectedTime(site, other) >= Sites.MeetingTime);
-            if (!areHeard || !named.Exists(store => store.IsGone)) continue;
+            Connect(site, silo, living);
+            if (!AreHeard(site, living) || !named.Exists(store => store.IsGone)) continue;
             site.Node.Tell($"IS TOLD that {entry} is lost");
             site.Store.Lost.UnionWith(named.Where(store => store.IsGone));
             silo.Begin(() => silo.Voting.DeclareLost(entry));
         }
+
+        if (status.NeedsResume && site.MayHaveForgotten) Resume(site, silo);   // after a mere crash, a wait must end by itself
     }
+
+    /// <summary>Connects an only sealer to all machines that are not lost, and runs <c>bloom resume</c> when all are heard.</summary>
+    private void Resume(Site site, Silo silo)
+    {
+        var living = sites.All.FindAll(other => other != site && !other.IsLost);
+        Connect(site, silo, living);
+        if (!AreHeard(site, living) || silo.Votes.Recovery.Status.Nodes.Count > 0) return;
+        site.Node.Tell("IS RESUMED");
+        site.Store.Lost.UnionWith(sites.All.SelectMany(other => other.Stores).Where(store => store.IsGone));
+        site.Startup.IsResumed = true;
+        silo.Begin(silo.Voting.Resume);
+    }
+
+    private void Connect(Site site, Silo silo, List<Site> others)
+    {
+        foreach (var other in others.Except(sites.FindInReach(site)).Where(other => sites.FindConnectedTime(site, other) is null))
+        {
+            if (other.Node.Running is { } peer && sites.AreLinked(site, other)) Connection.Open(silo.Gateways[0], peer.Gateways[0]);
+        }
+    }
+
+    private bool AreHeard(Site site, List<Site> others) =>
+        others.TrueForAll(other => sites.FindConnectedTime(site, other) >= Sites.MeetingTime);
 }

@@ -10,9 +10,9 @@ namespace BloomCoin.Simulation.Finality.Procedures;
 /// </summary>
 internal sealed class FaultModel(Sites sites) : IExcuses
 {
-    public const string Lost = "only lost nodes have the payments";
-    public const string Unknown = "the sealer neither knows nor reaches a node that has the payments";
-    public const string Empty = "a database without a final block reaches no node that has the payments";
+    public const string Lost = "the operator has given up all nodes that have the payments";
+    public const string Unknown = "one of several sealers neither knows nor reaches a node that has its vote";
+    public const string Empty = "one of several sealers has no final block, and reaches no node that has the payments";
     public const string Unmarked = "the key returns to an unmarked database, which reaches no node that has the payments";
 
     private const string Unexcused = "no case of the fault model";
@@ -109,14 +109,26 @@ internal sealed class FaultModel(Sites sites) : IExcuses
     private string? FindCase(Site site, LinkedBlock block)
     {
         var witnesses = sites.All.FindAll(other => HasPrepared(other, block) || HasVote(other, site.Node.Key.Address, block));
-        if (witnesses.Count == 0) return _final?.Contains(block) != true ? Traceless : List.Sealers.Count == 1 ? Lost : null;
+        if (witnesses.Count == 0 && _final?.Contains(block) != true) return Traceless;
         if (witnesses.Contains(site)) return null;
         var known = witnesses.FindAll(other => site.Dials(other) || site.Store.Met.Contains(other.Store));
+        if (site.HasOnlySealer) return FindCaseOfOnlySealer(site, witnesses, known);
+        if (witnesses.Count == 0) return null;
         if (site.Store.IsUnmarked) return known.Exists(site.Startup.InReach.Contains) ? null : Unmarked;
         if (witnesses.Exists(site.Startup.InReach.Contains)) return null;
         if (site.Startup.IsBlank) return Empty;
         if (List.MayFail > 0) return null;
         return known.Count == 0 ? Unknown : known.TrueForAll(other => site.Store.Lost.Contains(other.Store)) ? Lost : null;
+    }
+
+    /// <summary>Each case needs the operator: a <c>bloom resume</c>, or a start with the key on data that is not marked.</summary>
+    private static string? FindCaseOfOnlySealer(Site site, List<Site> witnesses, List<Site> known)
+    {
+        if (site.Startup.IsResumed) return witnesses.TrueForAll(other => site.Store.Lost.Contains(other.Store)) ? Lost : null;
+        if (!site.Store.IsUnmarked || known.Exists(site.Startup.InReach.Contains)) return null;
+        var isAwaited = site.Startup.IsAfterLongStop
+            && witnesses.Exists(other => site.Node.Dials.Contains(other.Node) && !other.Stores.Exists(site.Store.Lost.Contains));
+        return isAwaited ? null : Unmarked;
     }
 
     /// <summary>Replaces each database and backup that has a reverted block, so that the rest of the sequence can be judged.</summary>

@@ -1,12 +1,13 @@
 using System.Text;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
+using BloomCoin.Chain.Finality;
 
 namespace BloomCoin.Simulation.Finality.Procedures;
 
 /// <summary>
-/// Takes the steps of recovery.md. A key is never on two running nodes, only one sealer at a time may have forgotten its votes, and nobody
-/// runs <c>bloom resume</c>.
+/// Takes the steps of recovery.md. A key is never on two running nodes, only one sealer at a time may have forgotten its votes, and only an
+/// only sealer gets <c>bloom resume</c>.
 /// </summary>
 internal sealed class Runbook(Sites sites, FaultModel model, Attendant attendant, World world, bool isCareful)
 {
@@ -76,7 +77,10 @@ internal sealed class Runbook(Sites sites, FaultModel model, Attendant attendant
         (node.Seals, node.OnlyMines, node.NodeKey, site.IsLost) = (hasKey, mines, hasKey ? node.Key.Address : site.MemberKey, false);
         if (!hasKey && site == sites.Spare) Connect(site, sites.Holder);
         if (!hasKey && site == sites.Holder) Connect(site, sites.Spare);
-        site.Startup = new Startup(sites.FindInReach(site), IsBlank(site, site.Copy()));
+        site.Startup = new Startup(sites.FindInReach(site), IsBlank(site, site.Copy()))
+        {
+            IsAfterLongStop = world.Time.Elapsed - site.Store.VotedAt > SealerWait.LongestQuickStop,
+        };
         if (hasKey) model.NoteStart(site, _step);
         node.Start();
         if (hasKey) return;
@@ -183,6 +187,7 @@ internal sealed class Runbook(Sites sites, FaultModel model, Attendant attendant
         Stop(sites.Holder);
         (holder.Key, sites.Spare.Node.Key, _keyAbove) = (key, key, holder.Database.State.FinalHeight);
         (sites.Holder.Store.IsUnmarked, sites.Spare.Store.IsUnmarked) = (false, false);
+        sites.Holder.MayHaveForgotten |= sites.Holder.HasOnlySealer;   // its database cannot know that the key is unused
         MakeWhole();
     }
 

@@ -81,6 +81,9 @@ internal sealed class Store(Site site, IEnumerable<Store> met)
     /// <summary>Whether its sealer has voted, and nothing has happened here since that could make the sealer wait.</summary>
     public bool IsUnmarked { get; set; }
 
+    /// <summary>When its sealer was last seen free to vote.</summary>
+    public TimeSpan VotedAt { get; set; }
+
     public bool IsGone => site.Store != this || site.IsLost;
 }
 
@@ -97,6 +100,12 @@ internal sealed record Backup(StoreState State, Store[] Met)
 /// <param name="IsBlank">Whether nothing in its database says that its key may have voted.</param>
 internal sealed record Startup(HashSet<Site> InReach, bool IsBlank)
 {
+    /// <summary>Whether its sealer had not been free to vote for over a minute.</summary>
+    public bool IsAfterLongStop { get; init; }
+
+    /// <summary>Whether the operator has run <c>bloom resume</c>.</summary>
+    public bool IsResumed { get; set; }
+
     /// <summary>Whether its sealer has begun to vote.</summary>
     public bool IsOver { get; set; }
 }

@@ -46,6 +46,7 @@ internal sealed class Sites : IDisposable
             site.Node.Tell($"IS {(Role)number}");
             site.Node.Dials.AddRange(Sealers.Except([site]).Select(sealer => sealer.Node));
             if (!IsSealer(number)) (site.Node.Seals, site.Node.NodeKey) = (false, site.MemberKey);
+            site.Node.MayBeginChain = site == Holder;
             if ((Role)number is Role.Spare or Role.Shop or Role.Kiosk) site.Node.Host = "router";
         }
 
@@ -109,6 +110,7 @@ internal sealed class Sites : IDisposable
         {
             site.Startup.InReach.IntersectWith(FindInReach(site));
             site.Store.Names.Add(site.Node.Address);
+            if (site.Votes) site.Store.VotedAt = _world.Time.Elapsed;
             if (site.Node.Running?.Votes.Id.Current is { } own) site.Store.Names.Add(ListedNode.Shorten(own.Id));
             var connections = site.Node.Running?.Connections ?? [];
 
