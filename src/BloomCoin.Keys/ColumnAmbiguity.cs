@@ -55,7 +55,7 @@ internal sealed partial class ColumnAmbiguity(PayeeColumns columns, AmountColumn
     private bool IsProof(TableRow row, int column, string name)
     {
         var (cell, isOfTransaction) = (row[column], TransactionName().IsMatch(name));
-        if (!isOfTransaction && NoPayeeName().IsMatch(name)) return false;
+        if (columns.IsNamedForAddresses(column) || (!isOfTransaction && NoPayeeName().IsMatch(name))) return false;
         return Signature().IsMatch(cell) || (Txid().IsMatch(cell) && !IsSame(cell, row[columns.Address])
             && (isOfTransaction || (columns.Chosen.Contains(columns.Address) && !AddressText.TryParsePayee(cell, out _, out _))));
     }

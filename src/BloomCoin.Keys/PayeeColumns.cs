@@ -97,6 +97,9 @@ internal sealed partial record PayeeColumns(TableRow? Names, int Address, int Am
     /// <summary>Returns the words in the name of a column, with blanks between them.</summary>
     public string WordsOf(int column) => string.Join(' ', ColumnAmbiguity.WordsOf(Names?[column] ?? ""));
 
+    /// <summary>Returns whether a column has one of the usual names for addresses.</summary>
+    public bool IsNamedForAddresses(int column) => AddressNames.Contains(NameOf(Names?[column] ?? ""));
+
     /// <summary>Returns the line above the row of names that a choice such as "line 1" means; null if it means none.</summary>
     private static int? FindTitle(string choice, TableRow? names) =>
         NameOf(choice).Split(' ') is ["line", var digits] && int.TryParse(digits, CultureInfo.InvariantCulture, out var line)
