@@ -69,12 +69,13 @@ internal static class SearchRoute
         .ProducesProblem(StatusCodes.Status404NotFound);
 
     private static async Task<Results<Ok<SearchFacts>, ProblemHttpResult>> Search(
-        IBloomClient node, [Description("A height, a block hash, a transaction id, an address or an IP address.")] string q,
-        CancellationToken cancellation)
+        IBloomClient node, PendingTransactions mempool,
+        [Description("A height, a block hash, a transaction id, an address or an IP address.")] string q, CancellationToken cancellation)
     {
-        var text = q.Trim();
+        var text = SearchText.Clean(q);
         if (HostAndPort.TryParseEndpoint(text, out var peer)) return FoundPeer(peer);
-        if (!BlockName.TryParse(text, out var name)) return Problem.Malformed($"{text} is neither a height nor a hash, transaction id or address of 64 hexadecimal digits");
+        if (!BlockName.TryParse(text, out var name))
+            return Problem.Malformed($"{q.Trim()} is neither a height nor a hash, transaction id or address of 64 hexadecimal digits");
         if (await name.Find(node, cancellation) is { } block)
             return Found("block", block.Hash, block.Height, $"/blocks/{block.Hash}");
         if (name.Height is not null) return Problem.Missing(await name.Miss(node, cancellation));
@@ -83,7 +84,10 @@ internal static class SearchRoute
         if (await node.Chain.FindTransaction(name.Hash, cancellation) is { } found)
             return Found("transaction", name.Hash, found.Height, $"/transactions/{name.Hash}");
         if (!AddressText.TryParse(text, out _, out var fault)) return Problem.Malformed($"{text} {fault}");
-        return (await node.Ledger.GetHistory(name.Hash, null, 1, cancellation)).Transactions.Length > 0 || (await node.Ledger.GetBalance(name.Hash, cancellation)).Outputs > 0
+        var address = name.Hash.ToString();
+        return (await mempool.Read(cancellation)).Any(pending => pending.For(address) is not null)
+            || (await node.Ledger.GetHistory(name.Hash, null, 1, cancellation)).Transactions.Length > 0
+            || (await node.Ledger.GetBalance(name.Hash, cancellation)).Outputs > 0
             ? Found("address", name.Hash, null, $"/addresses/{name.Hash}")
             : Problem.Missing($"there is no block, no transaction and no address with payments that is {name.Hash}");
     }

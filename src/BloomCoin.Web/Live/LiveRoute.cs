@@ -28,10 +28,12 @@ internal static class LiveRoute
         live.MapGet("/{address}", GetAddress);
     }
 
-    private static IResult Get(LiveFeed feed, OpenStreams streams, TimeProvider time, IOptions<JsonOptions> json, HttpContext context)
+    private static IResult Get(
+        LiveFeed feed, OpenStreams streams, ChainParameters network, TimeProvider time, IOptions<JsonOptions> json, HttpContext context)
     {
         if (streams.Enter(context) is { } refusal) return refusal;
-        return new EventStream(Events(feed, JsonSerializer.Serialize(LiveGreeting.Current, json.Value.SerializerOptions)), time);
+        var greeting = LiveGreeting.Current with { Genesis = network.GenesisHash.ToString() };
+        return new EventStream(Events(feed, JsonSerializer.Serialize(greeting, json.Value.SerializerOptions)), time);
     }
 
     private static IResult GetAddress(AddressFeed feed, OpenStreams streams, TimeProvider time, HttpContext context, string address)

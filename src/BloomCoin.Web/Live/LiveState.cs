@@ -73,6 +73,9 @@ internal sealed record LiveMiner(MinerFacts Facts, ushort[] Phases);
 internal sealed record LiveGreeting(string Version, double CriticalCoherence, double EagerCoherence)
 {
     public static LiveGreeting Current { get; } = new(typeof(LiveGreeting).Assembly.GetName().Version!.ToString(3), CoherenceThresholds.Critical, CoherenceThresholds.Eager);
+
+    /// <summary>The genesis hash of the node's network. A browser's EventSource cannot read it from the headers.</summary>
+    public string? Genesis { get; init; }
 }
 
 /// <summary>The latest payments.</summary>

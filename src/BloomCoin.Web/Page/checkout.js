@@ -59,8 +59,8 @@ const whom = payees => [
   ["Network", quoted(network)],
 ];
 
-/** @param {Child[]} children */
-const heading = (...children) => make("div", { className: "asked" }, make("h1", null, "Pay"), ...children);
+/** @type {(verb: string, ...children: Child[]) => HTMLElement} */
+const heading = (verb, ...children) => make("div", { className: "asked" }, make("h1", null, verb), ...children);
 
 /** @param {StoredOrder} paid */
 const timeOf = paid => new Date(paid.block?.time ?? paid.signedAt).toLocaleString("en", { dateStyle: "medium", timeStyle: "short" });
@@ -107,7 +107,7 @@ export class Checkout {
    */
   static withoutKey(request, obstacle) {
     return make("section", { className: "terminal", id: "checkout" },
-      heading(request.amount !== undefined && largeAmount(request.amount)), ticket(whom([request])),
+      heading("Pay", request.amount !== undefined && largeAmount(request.amount)), ticket(whom([request])),
       obstacle ? sentence(obstacle) : keySetup("To pay, you need a key."));
   }
 
@@ -125,8 +125,8 @@ export class Checkout {
         problem.textContent = /** @type {Error} */ (failure).message;
       }
     };
-    this.#render(make("form", { onsubmit }, heading(make("label", null, amount, `Amount in ${symbol}`)), ticket(whom([request])), problem,
-      make("button", { className: "primary" }, "Continue")), this.#cancelButton());
+    this.#render(make("form", { onsubmit }, heading("Pay", make("label", null, amount, `Amount in ${symbol}`)), ticket(whom([request])),
+      problem, make("button", { className: "primary" }, "Continue")), this.#cancelButton());
     amount.focus();
   }
 
@@ -200,19 +200,19 @@ export class Checkout {
    */
   async #ask(id, order, notes, earlier) {
     const key = this.#key, password = key.unlock && passwordInput("unlock"), problem = fault(), lack = fault();
-    const top = make("div", { className: "steps" });
-    const button = make("button", { id: "confirm", className: "primary", disabled: true }, "Pay");
+    const top = make("div", { className: "steps" }), verb = isRefund(order) ? "Refund" : "Pay";
+    const button = make("button", { id: "confirm", className: "primary", disabled: true }, verb);
     const topUp = make("div", { className: "top-up", hidden: true }, receiving(key.address));
     const isOwn = order.payees.some(payee => payee.address === key.address);
     const ownRequest = isOwn && order.isRequest ? "This request is your own. The till does not count what its own key pays." : undefined;
-    let amount = sumOf(order), isBusy = false;
+    let amount = sumOf(order), feeRate = 0, isBusy = false;
     const onsubmit = async (/** @type {Event} */ event) => {
       event.preventDefault();
       if (isBusy) return;
       isBusy = true;
       try {
         const signer = key.unlock ? await key.unlock(password.value) : key;
-        this.#pay({ id, payer: key.address, order, amount }, signer, paid => this.#meetEarlier(paid, order, notes));
+        this.#pay({ id, payer: key.address, order, amount, feeRate }, signer, paid => this.#meetEarlier(paid, order, notes));
       } catch (failure) {
         [problem.textContent, isBusy] = [/** @type {Error} */ (failure).message, false];
       }
@@ -220,13 +220,14 @@ export class Checkout {
     const refresh = async () => {
       const conditions = await conditionsOf(key.address, order), [funds] = await readFunds(key.address, order, conditions.required);
       const cost = quote(order, funds, key.address, conditions.required), obstacle = ownRequest ?? conditions.fault;
-      amount = cost.amount;
-      replace(top, [heading(largeAmount(amount)), ticket([
+      [amount, feeRate] = [cost.amount, funds.fee_rate];
+      replace(top, [heading(verb, largeAmount(amount)), ticket([
         ...whom(order.payees),
         ["Fee", cost.mustJoin ? "a little, to join many small coins" : cost.fee > 0 && price(cost.fee)],
         ["You have", !cost.isShort && price(funds.available)],
       ])]);
-      [button.textContent, button.disabled] = [`Pay ${price(amount)}${earlier ? " more" : ""}`, (obstacle ?? cost.fault) !== undefined];
+      button.textContent = `${verb} ${price(amount)}${earlier ? " more" : ""}`;
+      button.disabled = (obstacle ?? cost.fault) !== undefined;
       [lack.textContent, topUp.hidden] = [obstacle ?? cost.fault ?? "", obstacle !== undefined || !cost.isShort];
     };
     await refresh();
@@ -256,9 +257,11 @@ export class Checkout {
       const [tone, headline, words] = Steps[progress], isRefused = progress === "rejected" || progress === "too_cheap";
       const raise = () => this.#ask(id, order, sentence("This replaces the payment that waits. Only one of them can be made."));
       this.#render(verdict(tone, headline, largeAmount(amount), sentence(words)), ticket(whom(order.payees)),
-        isRefused && make("p", { className: "note" }, reason),
-        progress === "too_cheap" && !signer && make("button", { id: "raise", className: "primary", onclick: raise }, "Pay a higher fee"),
-        isRefused && make("button", { type: "button", id: "abandon", className: "quiet", onclick: () => abandon(id) }, "Stop trying"));
+        progress === "too_cheap" && make("button", { id: "raise", className: "primary", onclick: raise }, "Pay a higher fee"),
+        isRefused && make("button", { type: "button", id: "abandon", className: "quiet", onclick: () => abandon(id) }, "Stop trying"),
+        make("a", { id: "leave", className: "button quiet", href: exitUrl() }, "Leave this page"),
+        isRefused && make("details", { id: "refusal" }, make("summary", null, "Details for the network's operator"),
+          make("p", { className: "note whole" }, reason)));
     };
     if (signer) report("sending");
     else this.#render(make("div", { className: "asked" }, largeAmount(amount), sentence("Checking…")));

@@ -150,6 +150,7 @@ function showPhases({ coherence, contributors: count, contributions, phases, sil
   merge.show(phases, "over", "the merge", count === 0 ? [note("Nothing is merged yet.")] : [
     make("p", { className: "reading" }, "coherence ", make("b", null, coherence.toFixed(3))),
     note(`The weighted mean of ${counted(count, "contributor")}, for each of the 63 oscillators.`),
+    count > counting.length && note(`The node still has the phases of only ${number(counting.length)} of them.`),
     silo && note(`The PhaseHeight grain merges them on ${silo}.`)]);
 
   const others = contributions.filter(isStranger), more = others.length - MaxStrangers;

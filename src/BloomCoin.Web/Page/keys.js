@@ -27,7 +27,9 @@ export const devnetKey = async () => fromSeed(new Uint8Array(await crypto.subtle
 export const fromSeed = seed => fromPkcs8(new Uint8Array([...Pkcs8, ...seed]));
 
 async function fromPkcs8(bytes) {
-  const key = await crypto.subtle.importKey("pkcs8", bytes, "Ed25519", true, ["sign"]);
+  const key = await crypto.subtle.importKey("pkcs8", bytes, "Ed25519", true, ["sign"]).catch(() => {
+    throw new Error("This is not an Ed25519 key.");   // the browser's own error has no message
+  });
   const { x, d } = await crypto.subtle.exportKey("jwk", key), [address, seed] = [x, d].map(part => toHex(fromBase64(part)));
   return {
     address,

@@ -1,5 +1,6 @@
 // The node's live updates, which arrive as server-sent events.
 import { element, make, replace } from "./dom.js";
+import { genesis } from "./url.js";
 import { setClock } from "./values.js";
 
 // In milliseconds. The node sends several events a second, so a connection that is silent for long has died.
@@ -50,7 +51,11 @@ function open() {
   for (const kind of Kinds) {
     source.addEventListener(kind, event => {
       lastEvent = Date.now();
-      publish(kind, JSON.parse(event.data));
+      const data = JSON.parse(event.data);
+
+      // Each connection begins with the greeting. Another network's node may have got the address of this page.
+      if (kind === "hello" && (data.genesis ?? genesis) !== genesis) reconnect();
+      else if (events === source) publish(kind, data);
     });
   }
 

@@ -15,19 +15,19 @@ export function paying(checkOut) {
   const result = make("div", { className: "result" });
   const read = more => get(`payment-request?${new URLSearchParams({ to: to.value, ...more })}`);
 
-  // A payment link replaces the whole form, and takes its values along when it is replaced itself.
-  let isLink = false;
+  // A payment link fills in what it has, and takes only those values along when it is replaced.
+  let filled = [];
   to.oninput = async () => {
-    const typed = to.value, wasLink = isLink;
-    isLink = /bloom:/i.test(typed);
-    if (wasLink || isLink) amount.value = reference.value = "";
+    const typed = to.value;
+    for (const [field, value] of filled) if (field.value === value) field.value = "";
+    filled = [];
     replace(result, []);
-    if (!isLink) return;
+    if (!/bloom:/i.test(typed)) return;
     try {
       const wanted = await read();
       if (typed !== to.value) return;
-      amount.value = wanted.amount === undefined ? "" : coins(wanted.amount);
-      reference.value = wanted.reference ?? "";
+      filled = [[amount, wanted.amount && coins(wanted.amount)], [reference, wanted.reference]].filter(([, value]) => value);
+      for (const [field, value] of filled) field.value = value;
     } catch (failure) {
       if (typed === to.value) replace(result, [fault(failure.message)]);
     }

@@ -162,12 +162,12 @@ export async function signOrder(key, order, pause, readConditions, recent = [], 
 }
 
 // Signs an order again with the coins of a transaction whose fee is too low, and more if it needs them. Returns undefined if the network
-// asks for no more than that fee, or if the coins are not there.
-export async function raiseFee(key, order, cheap) {
+// asks for no more than that fee, or for more than the agreed rate, or if the coins are not there.
+export async function raiseFee(key, order, cheap, agreedRate = Infinity) {
   const bytes = fromHex(cheap.hex), isDearer = ({ fee_rate: rate = DefaultRate }) => cheap.fee < BigInt(rate) * BigInt(bytes.length);
   const [funds] = await getCurrent(`addresses/${key.address}/available`, isDearer), { outputs, fee_rate: rate = DefaultRate } = funds;
   const spent = new Set(spentBy(bytes)), coins = outputs.map(coinOf), same = coins.filter(coin => spent.has(nameOf(coin)));
-  if (same.length < spent.size || !isDearer(funds)) return undefined;
+  if (same.length < spent.size || !isDearer(funds) || rate > agreedRate) return undefined;
   const payment = order.isAll ? sweep(same, order.outputs, rate) : choose(coins, order.outputs, key.address, rate, same);
   return payment && complete(payment, key);
 }

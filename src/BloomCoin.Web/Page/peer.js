@@ -47,12 +47,13 @@ export async function show(name) {
   if (refusal) return replace(element("page"), [title("Peer"), howToOperate(refusal, "Only operators can see a peer")]);
 
   const account = (await get(`scores/${name}`)).address, { id, path } = await get(`search?q=${name}`);
-  let peer = path.includes("/peers/") ? id : undefined;
+  const hasPort = path.includes("/peers/");
+  let peer = hasPort ? id : undefined;
   const update = async () => {
     const request = ++newest;
     const [reputation, connected] =
       await Promise.all([get(`scores/${name}`), get(`peers?text=${encodeURIComponent(account)}&sort=rank&limit=${MaxConnections}`)]);
-    if (connected.total === 1) peer ??= connected.peers[0].address;
+    if (!hasPort && connected.total === 1) peer = connected.peers[0].address;   // a peer that comes back has another port
     const [history, events, own] = peer ? await readPeer(peer, connected) : [];
     if (request !== newest) return;
     showPeer(peer, history, own, connected.total);

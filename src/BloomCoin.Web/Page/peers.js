@@ -133,9 +133,11 @@ async function updateBans() {
   /** @type {import("./peerTable.js").Ban[]} */
   const all = (await get(`bans?limit=${MaxBans + 1}`)).bans;
   patch(bans, all.length === 0 ? [make("p", { className: "empty" }, "No address is banned.")] : [
-    make("table", null, columns(["address", "since", "reason"]), make("tbody", null, all.slice(0, MaxBans).map(ban => make("tr", null,
-      make("th", { scope: "row" }, peerLink(ban.address)), make("td", null, ago(ban.since)),
-      make("td", { className: "whole" }, make("bdi", null, ban.reason)))))),
+    make("table", null, columns(["address", "since", "until", "reason"]),
+      make("tbody", null, all.slice(0, MaxBans).map(ban => make("tr", null,
+        make("th", { scope: "row" }, peerLink(ban.address)), make("td", null, ago(ban.since)),
+        make("td", { className: "whole" }, ban.until.replace("T", " ").replace("Z", " UTC")),
+        make("td", { className: "whole" }, make("bdi", null, ban.reason)))))),
     all.length > MaxBans && make("p", { className: "empty" }, `These ${MaxBans} end first. Search for any other address.`),
   ]);
 }

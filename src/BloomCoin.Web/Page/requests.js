@@ -1,7 +1,7 @@
 // The requests of the till. They are kept in the browser, so that a reload or a restart does not lose them.
-import { get, Reads } from "./api.js";
-import { isFinal } from "./final.js";
+import { get } from "./api.js";
 import { readHistory } from "./history.js";
+import { isFinalProved, learn, lookUp } from "./knowledge.js";
 import { findPayments } from "./tally.js";
 
 /**
@@ -70,7 +70,8 @@ export async function refreshRequests(requests) {
   for (const request of requests) {
     const found = findPayments(rows, request.reference);
     const missing = request.payments.filter(seen => !found.some(payment => payment.output === seen.output));
-    request.payments = [...await Promise.all(missing.map(lookUp)), ...found];
+    const known = new Map(request.payments.map(payment => [payment.output, payment]));
+    request.payments = [...await Promise.all(missing.map(askFor)), ...found.map(told => learn(known.get(told.output), told))];
     save(request);
   }
 }
@@ -81,18 +82,8 @@ export async function refreshRequests(requests) {
  * @param {import("./tally.js").Payment} payment
  * @returns {Promise<import("./tally.js").Payment>}
  */
-async function lookUp(payment) {
-  let isUndone = false;
-  for (let read = 0; read < Reads; read++) {
-    try {
-      const { block, contested } = await get(`transactions/${payment.output.split(":")[0]}`);
-      return { ...payment, state: isFinal(block) ? "final" : block ? "in_block" : contested ? "contested" : "pending" };
-    } catch (failure) {
-      const { status, isBehind } = /** @type {import("./api.js").Failure} */ (failure);
-      if (status !== 404) throw failure;
-      isUndone ||= !isBehind;
-    }
-  }
-
-  return isUndone ? { ...payment, state: "undone" } : payment;
+async function askFor(payment) {
+  if (isFinalProved && payment.state === "final") return payment;
+  const { state } = await lookUp(payment.output.split(":")[0]);
+  return state === "unknown" ? payment : { ...payment, state: state === "missing" ? "undone" : state };
 }

@@ -21,13 +21,14 @@ const MaxChoices = 3;
 
 /**
  * Pays an order, or continues to, and returns it when it is final.
- * @param {Pick<StoredOrder, "id" | "payer" | "order" | "amount">} wanted With the amount to which the payer has agreed.
+ * @param {Pick<StoredOrder, "id" | "payer" | "order" | "amount"> & { feeRate?: number }} wanted With the amount and the fee rate to which
+ * the payer has agreed.
  * @param {Signer | undefined} signer Without one, only the stored transaction is followed.
  * @param {import("./order.js").Means["report"]} report
  * @returns {Promise<{ paid: StoredOrder, isSignedHere: boolean }>}
  * @throws {import("./order.js").NotPaid}
  */
-export async function send({ id, payer, order, amount }, signer, report) {
+export async function send({ id, payer, order, amount, feeRate }, signer, report) {
   /** @type {import("./journal.js").Facts} */
   let facts = { id, payer, order, signedAt: 0 };
   let wait = FirstPause, change = nextChange();
@@ -72,7 +73,7 @@ export async function send({ id, payer, order, amount }, signer, report) {
       throw new Error("Nothing was sent: the node does not show the payments from which your coins come.");
     },
     raise: async cheap => {
-      const one = signer && await raiseFee(signer, order, cheap), ancestors = one && await readAncestors(one.hex);
+      const one = signer && await raiseFee(signer, order, cheap, feeRate), ancestors = one && await readAncestors(one.hex);
       return ancestors && { ...one, ancestors };
     },
     submit: hex => post("transactions", { hex }),

@@ -7,6 +7,7 @@
  * @property {"pending" | "contested" | "in_block" | "final" | "undone"} state
  * @property {string} [payer] Missing if several addresses paid together.
  * @property {number} [refunded] The units that the till's key has sent back, final or not.
+ * @property {number} [refundedFinally] Those of them that are final.
  *
  * @typedef {object} Row A transaction of the history, as the API describes it.
  * @property {string} txid
@@ -18,7 +19,7 @@
  * @property {boolean} [and_others]
  * @property {{ output: string, to: string, amount: number, reference?: string }[]} [payments]
  *
- * @typedef {"waiting" | "pending" | "short" | "paid" | "over" | "twice" | "undone" | "refunded"} Outcome
+ * @typedef {"waiting" | "pending" | "short" | "paid" | "over" | "twice" | "undone" | "refunding" | "refunded"} Outcome
  */
 
 /**
@@ -49,10 +50,14 @@ export const findPayments = (rows, reference) => rows.toReversed().filter(row =>
     state: row.final ? "final" : row.height !== undefined ? "in_block" : row.contested ? "contested" : "pending",
     payer: row.and_others ? undefined : row.other,
     refunded: refundedOf(rows, output),
+    refundedFinally: refundedOf(rows.filter(one => one.final), output),
   })));
 
 /** @param {Payment} payment */
 export const netOf = ({ amount, refunded = 0 }) => Math.max(0, amount - refunded);
+
+/** @param {Payment} payment */
+export const isRefunding = ({ refunded = 0, refundedFinally = 0 }) => refunded > refundedFinally;
 
 /**
  * Adds the payments of a request up. Only final ones make it paid.
@@ -72,7 +77,8 @@ export function tally(asked, payments) {
     : final === asked ? "paid"
     : final + coming >= asked ? "pending"
     : final + coming > 0 ? "short"
-    : payments.some(payment => payment.state === "final") ? "refunded"
+    : inState("final").some(isRefunding) ? "refunding"
+    : inState("final").length > 0 ? "refunded"
     : payments.length > 0 ? "undone"
     : "waiting";
   return { outcome, final, coming };

@@ -8,7 +8,7 @@ import { keySetup } from "./keySetup.js";
 import { refundButton } from "./receiving.js";
 import { createRequest, listRequests, refreshRequests } from "./requests.js";
 import { checkoutUrl, copyButton, fault, largeAmount, party, paymentCode, quoted, sentence, ticket, verdict } from "./screen.js";
-import { netOf, tally } from "./tally.js";
+import { isRefunding, netOf, tally } from "./tally.js";
 import { parameter } from "./url.js";
 import { coins, parseAmount, price, priceDigits, symbol } from "./values.js";
 
@@ -27,6 +27,7 @@ const Headlines = {
   over: "Paid too much",
   twice: "Paid twice",
   undone: "Payment undone",
+  refunding: "Refund not final yet",
   refunded: "Refunded",
 };
 
@@ -150,14 +151,16 @@ async function describe(request, canRefund) {
     over: `That is ${price(final - amount)} more than ${price(amount)}.`,
     twice: `You asked for ${price(amount)}.`,
     undone: "Nothing is paid. Ask for it again.",
+    refunding: "The refund is on its way. Wait.",
     refunded: "The payment was sent back.",
   }[outcome];
-  const figure = isOpen ? rest : outcome === "pending" ? final + coming : outcome === "refunded" ? amount : final;
+  const sentBack = payments.reduce((sum, payment) => sum + (payment.refunded ?? 0), 0), isBack = outcome.startsWith("refund");
+  const figure = isOpen ? rest : outcome === "pending" ? final + coming : isBack ? sentBack : final;
   screen.dataset.outcome = outcome;
   return [
     outcome === "waiting"
       ? make("div", { className: "asked", role: "status" }, make("h1", null, Prompt), largeAmount(amount))
-      : verdict(outcome, Headlines[outcome], !isOpen && largeAmount(figure), sentence(words)),
+      : verdict(outcome === "refunding" ? "pending" : outcome, Headlines[outcome], !isOpen && largeAmount(figure), sentence(words)),
     outcome !== "waiting" && isOpen && make("p", { className: "rest" }, `${Prompt} `, make("b", null, price(figure))),
     isOpen && paymentCode(link),
     ticket([["For", quoted(reference)], ["To", isOpen && party(address)]]),
@@ -180,11 +183,12 @@ function describePayment({ code, payments }, payment, canRefund, excess) {
   const isRefundable = canRefund && payer !== undefined && state === "final" && net > 0;
   const hasExcess = excess > 0 && payment === payments.findLast(one => one.state === "final" && netOf(one) >= excess);
   const isPart = hasExcess && excess < net;
+  const back = `${net === 0 ? "" : `${priceDigits(refunded)} `}${isRefunding(payment) ? "being refunded" : "refunded"}`;
   return make("li", { "data-state": state },
     make("span", null, make("span", { className: "from" }, "From"), payer ? party(payer) : "several addresses"),
     make("span", { className: "part" },
       make("span", null, make("a", { className: "amount", href: `tx/${output.split(":")[0]}` }, price(amount)), " ",
-        make("span", { className: "note" }, refunded === 0 ? States[state] : net === 0 ? "refunded" : `${priceDigits(refunded)} refunded`)),
+        make("span", { className: "note" }, refunded === 0 ? States[state] : back)),
       isRefundable && make("span", { className: "refunds" },
         hasExcess && refundButton(`Refund ${priceDigits(excess)}`, payment, excess, code),
         (!hasExcess || isPart) && refundButton(isPart ? "All" : "Refund", payment, net, code))));

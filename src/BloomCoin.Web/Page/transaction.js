@@ -1,8 +1,8 @@
 // /tx/{txid}: one transaction, pending or in a block.
-import { get } from "./api.js";
 import { element, make, replace } from "./dom.js";
 import { facts, title } from "./facts.js";
 import { isFinal } from "./final.js";
+import { getFromAny, lookUp, progressOf } from "./knowledge.js";
 import { on } from "./live.js";
 import { receiptButton } from "./screen.js";
 import { transactionCard } from "./transactions.js";
@@ -10,9 +10,20 @@ import { ago, blockLink, bloom, number } from "./values.js";
 
 const MostSides = 1000;
 
+/** The states of a transaction that is in no block. Only a final rival would prove that it is not paid. */
+const Words = {
+  pending: "Pending: waits for the next block.",
+  contested: "Contested: another transaction spends the same coins, and only one of them can be in a block.",
+  missing: "Not known: this node does not have the transaction any more. Another node may still have it.",
+  unknown: "Not known: this node is behind, and does not have the transaction.",
+};
+
 export async function show(txid) {
-  const found = await get(`transactions/${txid}`), { transaction } = found;
-  const paid = transaction.outputs.filter(output => !output.change).reduce((sum, output) => sum + BigInt(output.amount), 0n);
+  const found = await getFromAny(`transactions/${txid}`), { transaction } = found;
+
+  // In a payment to one's own address, every output looks like change. The first one is the payee's.
+  const payees = transaction.outputs.filter(output => !output.change && output.amount > 0);
+  const paid = (payees.length > 0 ? payees : transaction.outputs.slice(0, 1)).reduce((sum, output) => sum + BigInt(output.amount), 0n);
   const isStart = !transaction.coinbase && transaction.inputs.length === 0;
   replace(element("page"), [
     title(`${transaction.coinbase ? "Reward" : isStart ? "Allocation" : "Payment"} of ${bloom(paid)}`),
@@ -32,20 +43,21 @@ export async function show(txid) {
 // An element that says whether a transaction is pending, in a block or final. It follows the node until the transaction is final.
 function stateOf(txid, found) {
   const shown = make("p", { className: "state", role: "status" }), actions = make("div", { className: "actions" });
-  const update = ({ block, contested, isGone }) => {
+  let known = { state: progressOf(found), found };
+  const update = () => {
+    const block = known.found?.block;
     shown.className = `state ${isFinal(block) ? "final" : "open"}`;
-    replace(shown, isGone ? ["Not paid: this transaction is neither pending nor in a block any more."]
-      : contested ? ["Contested: another transaction spends the same coins, and only one of them can be in a block."]
-      : !block ? ["Pending: waits for the next block."]
+    replace(shown, !block ? [Words[known.state]]
       : ["In block ", blockLink(block.height), !block.confirmations ? "." : isFinal(block) ? ", final." : ", not final yet."]);
     if (block?.height > 0 && isFinal(block)) replace(actions, [receiptButton(txid)]);
   };
   const follow = async () => {
-    if (isFinal(found.block)) return;
-    found = await get(`transactions/${txid}`).catch(failure => failure.status === 404 ? { isGone: true } : Promise.reject(failure));
-    update(found);
+    const told = known.state !== "final" && await lookUp(txid);
+    if (known.state === "final") return;   // also if an earlier question is answered later
+    known = told;
+    update();
   };
-  update(found);
+  update();
   on("blocks", follow);
   on("payments", follow);   // a pending payment can become contested
   return make("div", { className: "heading" }, shown, actions);

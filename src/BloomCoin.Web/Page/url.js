@@ -23,7 +23,8 @@ if (url.pathname !== location.pathname) document.querySelector(".brand img")?.se
 export function lastSegment() {
   const segment = url.pathname.split("/").findLast(Boolean) ?? "";
   try {
-    return encodeURIComponent(decodeURIComponent(segment));
+    const text = decodeURIComponent(segment);
+    return /^\d{1,3}(,\d{3})+$/.test(text) ? text.replaceAll(",", "") : encodeURIComponent(text);   // the pages write heights so
   } catch {
     return encodeURIComponent(segment);   // the router also takes a wrong escape literally
   }

@@ -146,6 +146,22 @@ public sealed class CheckoutTests(ShopNode shop) : IDisposable
         await Assertions.Expect(page.Locator("#reference")).ToHaveValueAsync("first");
         await page.Locator("#to").FillAsync($"bloom:{_owner.Address}");
         Assert.Equal(("", ""), (await page.Locator("#amount").InputValueAsync(), await page.Locator("#reference").InputValueAsync()));
+
+        // What was typed stays, unless the link has a value for it.
+        await page.Locator("#amount").FillAsync("7");
+        await page.Locator("#to").FillAsync($"bloom:{_owner.Address}?reference=second");
+        await Assertions.Expect(page.Locator("#reference")).ToHaveValueAsync("second");
+        Assert.Equal("7", await page.Locator("#amount").InputValueAsync());
+    }
+
+    [Fact]
+    public async Task A_key_of_another_type_is_refused_with_a_reason()
+    {
+        using var other = System.Security.Cryptography.ECDsa.Create();
+        await using var phone = await shop.OpenPhone(null, "/wallet");
+        var pem = System.Text.Encoding.ASCII.GetBytes(other.ExportPkcs8PrivateKeyPem());
+        await phone.Page.Locator("#file").SetInputFilesAsync(new FilePayload { Name = "other.pem", MimeType = "text/plain", Buffer = pem });
+        await phone.Shows(".steps .fault", "not an Ed25519 key");
     }
 
     [Fact]

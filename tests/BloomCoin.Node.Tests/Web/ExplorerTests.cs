@@ -59,6 +59,11 @@ public sealed class ExplorerTests(ExplorerNode explorer)
             await IsAt(page, path, title);
         }
 
+        await page.GotoAsync(Browser.At(explorer.Node, "/block/1,023").ToString());
+        await browser.Shows("#page h1", "Block 1,023");
+        await Search(page, "#1,024");
+        await IsAt(page, "/block/1024", "Block 1,024");
+
         await page.GotoAsync(Browser.At(explorer.Node, $"/block/{ReferenceChain.TipHeight}").ToString());
         await IsAt(page, $"/block/{ReferenceChain.TipHeight}", $"Block {ReferenceChain.TipHeight:N0}");
         await Assertions.Expect(page.Locator("a[rel=next]")).ToBeHiddenAsync();

@@ -57,6 +57,13 @@ public sealed class GrainPagesTests
         await browser.AssertAccessible();
         await BansAndLifts(page);
         (await Connect(node, Liar, "/back:1/")).Dispose();
+        foreach (var agent in (string[])["/again:1/", "/on another port:1/"])
+        {
+            using var back = await Connect(node, Liar, agent);
+            back.ReadToTheEnd(Cancellation).Ignore();
+            await Expect(page.Locator("#history")).ToContainTextAsync(agent);
+        }
+
         Assert.DoesNotContain(browser.Requests, request => request.OriginalString.Contains("this test", StringComparison.Ordinal));
     }
 
@@ -131,6 +138,7 @@ public sealed class GrainPagesTests
         await Expect(page.Locator("#history .state")).ToHaveTextAsync("Not connected.");
         await page.ClickAsync("#page nav a");
         await Expect(page.Locator(".peers tbody a")).ToHaveCountAsync(1);
+        await Expect(page.Locator("#bans tbody")).ToContainTextAsync(" UTC");   // the end of the ban
         await page.ClickAsync($"#bans >> text={Liar}");
         await page.ClickAsync("#unban");
         await Expect(page.Locator("#ban")).ToBeVisibleAsync();

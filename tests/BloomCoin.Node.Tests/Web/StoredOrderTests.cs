@@ -99,6 +99,28 @@ public sealed class StoredOrderTests(ShopNode shop) : IDisposable
         await phone.Shows(".verdict", "no right to pay");
     }
 
+    [Fact]
+    public async Task An_open_page_asks_before_it_pays_a_higher_fee_hides_the_raw_refusal_and_can_be_left()
+    {
+        await shop.Pay(new Payee(_guest.Address, 20 * Coin));
+        await using var phone = await shop.OpenPhone(_guest, Request);
+        var signed = new System.Collections.Concurrent.ConcurrentDictionary<string, bool>(StringComparer.Ordinal);
+        await phone.Page.RouteAsync("**/available", route => Change(route, funds => funds["fee_rate"] = signed.IsEmpty ? 0 : 1000));
+        await phone.Page.RouteAsync(WalletSteps.Submissions, route =>
+        {
+            signed[route.Request.PostData!] = true;
+            return route.FulfillAsync(new() { Status = 422, Body = """{"outcome": "FeeTooLow", "detail": "it breaks rule 9"}""" });
+        });
+        await phone.Confirm("Not decided yet");
+        Assert.DoesNotContain("rule 9", await phone.Page.InnerTextAsync("#checkout"), StringComparison.Ordinal);
+        await Assertions.Expect(phone.Page.Locator("#leave")).ToHaveAttributeAsync("href", "wallet");
+
+        await phone.Page.Locator("#raise").ClickAsync();
+        await phone.Shows(".ticket", "Fee");
+        Assert.Single(signed);
+        await phone.Page.UnrouteAllAsync(new() { Behavior = Microsoft.Playwright.UnrouteBehavior.IgnoreErrors });
+    }
+
     [Theory, InlineData(false), InlineData(true)]   // another node may still have the first transaction
     public async Task A_payment_whose_fee_has_become_too_low_is_replaced_with_the_same_coins(bool firstWins)
     {

@@ -53,6 +53,19 @@ public sealed class TillTests(ShopNode shop) : IDisposable
     }
 
     [Fact]
+    public async Task The_refund_of_a_part_is_called_a_refund_and_has_its_own_amount()
+    {
+        await using var till = await shop.OpenPhone(_owner, "/till");
+        await shop.Pay(Part(await till.Charge("10", ""), 4));
+        await till.Page.Locator("a.refund").ClickAsync();
+        await till.Shows("#confirm", "Refund 4 SHOP");
+        await till.Confirm();
+        await till.Page.Locator("#done").ClickAsync();
+        await till.Says("Refunded");
+        await Assertions.Expect(till.Page.Locator(".verdict .sum")).ToHaveTextAsync("4 SHOP");
+    }
+
+    [Fact]
     public async Task A_till_takes_neither_the_stream_nor_the_history_of_another_network()
     {
         await using var proxy = await ReverseProxy.Start(Browser.At(shop.Node));
@@ -81,7 +94,7 @@ public sealed class TillTests(ShopNode shop) : IDisposable
     }
 
     [Fact]
-    public async Task Without_its_stream_a_till_says_paid_only_while_the_payment_is_final()
+    public async Task Without_its_stream_a_till_says_paid_only_for_a_final_payment_and_never_takes_that_back()
     {
         await using var till = await shop.OpenPhone(_owner, "/icon.svg");
         await till.Page.Clock.InstallAsync();
@@ -118,7 +131,24 @@ public sealed class TillTests(ShopNode shop) : IDisposable
         await till.Says("Payment undone");
         await till.SaveBothSchemes("till-undone");
         await Becomes("Paid", "final", pending with { Height = 8, Final = true });
-        await Becomes("Payment undone", "undone");   // possible on a network without votes
+
+        // The sealers have voted, so a node that lacks the payment or its refund is wrong, even if it calls itself current.
+        foreach (var stale in (HistoryFacts[][])[[], [pending]]) await Stays("Paid", stale);
+        var paid = pending with { Height = 8, Final = true };
+        var refund = new HistoryFacts(new string('8', 64), null, pending.Time, 0, pending.Received, Coinbase: false)
+        {
+            Payments = [new($"{new string('8', 64)}:0", $"{shop.Treasury}", pending.Received, $"Refund {txid[..12]}:0")],
+        };
+        await Becomes("Refund not final yet", "being refunded", refund, paid);
+        await Becomes("Refunded", "refunded", refund with { Height = 9, Final = true }, paid);
+        await Stays("Refunded", paid);
+
+        async Task Stays(string headline, params HistoryFacts[] history)
+        {
+            rows = history;
+            await till.Page.ReloadAsync();
+            await till.Says(headline);
+        }
 
         async Task Becomes(string headline, string state, params HistoryFacts[] history)
         {
