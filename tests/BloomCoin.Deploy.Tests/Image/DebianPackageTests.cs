@@ -66,7 +66,8 @@ public sealed class DebianPackageTests(Published published) : IDisposable
         await Run($$"""sed -i 's|"Http": {|"Http": { "Token": "{{NewToken}}",|' {{Settings}}""");
         await using var again = StartService();
         Assert.StartsWith("READY=1\nSTATUS=follows shop", await Notification(), StringComparison.Ordinal);
-        Assert.Contains("\"total\": 150000000", await Run("bloom balance $(cat address) --json", again), StringComparison.Ordinal);
+        var balance = await Run("bloom balance $(cat address) --json || test $? = 2", again);   // 2 while the restored sealer waits
+        Assert.Contains("\"total\": 150000000", balance, StringComparison.Ordinal);
         await Run($"BLOOM_TOKEN={NewToken} bloom ban 203.0.113.5 && ! bloom ban 203.0.113.6", again);   // the second has the replaced token
     }
 
