@@ -42,11 +42,11 @@ public sealed record AmendmentView(
     [property: Id(0)] string? Definition, [property: Id(1)] Proposal[] Open, [property: Id(2)] AmendmentProof[] Adopted,
     [property: Id(3)] Hash256? Key, [property: Id(4)] string? Obstacle)
 {
-    /// <summary>The sealers whose votes for the last blocks the node has seen. Null from a silo before version 0.5.0.</summary>
+    /// <summary>The sealers whose votes for the last blocks the node has seen.</summary>
     [Id(5)]
     public Hash256[]? Voters { get; init; }
 
-    /// <summary>The ids of the proposals that the last adoption has made void. Null from a silo before version 0.5.0.</summary>
+    /// <summary>The ids of the proposals that the last adoption has made void.</summary>
     [Id(9)]
     public Hash256[]? Voided { get; init; }
 }

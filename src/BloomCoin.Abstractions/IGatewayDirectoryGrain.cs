@@ -44,11 +44,11 @@ public sealed record GatewayReport(
     [property: Id(3)] int Connections,
     [property: Id(4)] NetworkCount[] Networks)
 {
-    /// <summary>The networks whose peers it trusts, in CIDR form, separated by commas. Null from an older gateway.</summary>
+    /// <summary>The networks whose peers it trusts, in CIDR form, separated by commas.</summary>
     [Id(5)]
     public string? Trusted { get; init; }
 
-    /// <summary>The sealers to which it is connected. Null from an older gateway.</summary>
+    /// <summary>The sealers to which it is connected.</summary>
     [Id(6)]
     internal Hash256[]? Sealers { get; init; }
 }

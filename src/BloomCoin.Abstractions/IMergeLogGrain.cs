@@ -1,11 +1,11 @@
 namespace BloomCoin.Abstractions;
 
 /// <summary>
-/// The last merge of each of the newest heights, since version 0.10.0. Key: <see cref="Key"/>. Placed on a compute silo. Never persisted.
+/// The last merge of each of the newest heights. Key: <see cref="Key"/>. Placed on a compute silo. Never persisted.
 /// </summary>
 /// <remarks>
 /// Only readers call it, once for each answer. While a reader waits, the grain asks each <see cref="IPhaseHeightGrain"/> once, for all
-/// readers together. Merges are no <see cref="NodeEvent"/>, because released readers of events cannot deserialize a new kind.
+/// readers together. Merges are no <see cref="NodeEvent"/>, because running readers of events could not deserialize a new kind.
 /// </remarks>
 [Alias("merges.v1")]
 public interface IMergeLogGrain : IGrainWithStringKey

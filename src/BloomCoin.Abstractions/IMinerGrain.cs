@@ -62,11 +62,11 @@ public sealed record MinerState(
     [property: Id(7)] long Blocks,
     [property: Id(8)] long Merges)
 {
-    /// <summary>The number of miners that the miner's silo starts in the cluster; null from a silo before version 0.4.0.</summary>
+    /// <summary>The number of miners that the miner's silo starts in the cluster.</summary>
     [Id(9)]
     public int? Miners { get; init; }
 
-    /// <summary>What its block waits for; null while it seals the block or does not mine, and from a silo before version 0.7.0.</summary>
+    /// <summary>What its block waits for; null while it seals the block or does not mine.</summary>
     [Id(10), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SealWait? WaitsFor { get; init; }
 

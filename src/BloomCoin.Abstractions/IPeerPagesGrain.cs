@@ -1,6 +1,6 @@
 namespace BloomCoin.Abstractions;
 
-/// <summary>Peers and scores in pages, since version 0.6.0. The same stateless worker as <see cref="IPeersGrain"/>. Key: 0.</summary>
+/// <summary>Peers and scores in pages. The same stateless worker as <see cref="IPeersGrain"/>. Key: 0.</summary>
 [Alias("peer.pages.v1")]
 public interface IPeerPagesGrain : IGrainWithIntegerKey
 {

@@ -2,7 +2,7 @@ using BloomCoin.Chain;
 
 namespace BloomCoin.Abstractions;
 
-/// <summary>Finds connected peers, since version 0.10.0. The same stateless worker as <see cref="IPeersGrain"/>. Key: 0.</summary>
+/// <summary>Finds connected peers. The same stateless worker as <see cref="IPeersGrain"/>. Key: 0.</summary>
 [Alias("peer.search.v1")]
 public interface IPeerSearchGrain : IGrainWithIntegerKey
 {

@@ -18,9 +18,8 @@ public interface IPhaseHeightGrain : IGrainWithIntegerKey
     /// Replaces the sum of the calling silo, and returns the new merge, which has no contributors if none of the height's
     /// contributions counts.
     /// </summary>
-    /// <param name="valid">The silo's sum, and the number of new contributions in it. The contributions themselves are not needed.</param>
     [Alias("contribute"), Needs(Right.Operate)]
-    Task<MergedPhases?> Contribute(PhaseBatch valid);
+    Task<MergedPhases?> Contribute(PhaseUpdate update);
 
     /// <summary>Adds the phases of a miner of this node. The miner is notified when the merged coherence crosses a threshold.</summary>
     /// <param name="miner">The key of the miner's grain.</param>

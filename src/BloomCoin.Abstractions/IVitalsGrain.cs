@@ -4,8 +4,7 @@ namespace BloomCoin.Abstractions;
 
 /// <summary>Reports the figures by which an operator sees trouble coming. Key: 0.</summary>
 /// <remarks>
-/// It is the same activation as <see cref="IChainGrain"/>. Each silo calls it once a second while its live view is open. Silos up to
-/// version 0.5.0 refuse the call.
+/// It is the same activation as <see cref="IChainGrain"/>. Each silo calls it once a second while its live view is open.
 /// </remarks>
 [Alias("vitals.v1")]
 public interface IVitalsGrain : IGrainWithIntegerKey
@@ -26,13 +25,13 @@ public sealed record Vitals(
     [property: Id(0)] TimeSpan? TimeUntilFinal, [property: Id(1)] SealerVitals[] Sealers,
     [property: Id(2)] long? StoreSize, [property: Id(3)] long? StoreFree, [property: Id(4)] long? StoreGrowth)
 {
-    /// <summary>The last 20 to 25 s, or the time since the Chain grain has started. Null from a silo before version 0.7.0.</summary>
+    /// <summary>The last 20 to 25 s, or the time since the Chain grain has started.</summary>
     [Id(5)]
     public FlowPeriod? Recent { get; init; }
 
     /// <summary>
     /// The complete periods of 5 s in the last two minutes, oldest first. If none has a timed payment, the last earlier one with such a
-    /// payment precedes them. Null from a silo before version 0.7.0.
+    /// payment precedes them.
     /// </summary>
     [Id(6)]
     public FlowPeriod[]? Periods { get; init; }

@@ -44,7 +44,7 @@ public sealed record AvailableFacts(
     [property: JsonPropertyName("outputs")] IReadOnlyList<AvailableOutputFacts> Outputs) : ApiRecord
 {
     /// <summary>
-    /// The fee that a payment should have now, in units a byte: the network's rate, or 1. Nodes before version 0.3.0 do not send it.
+    /// The fee that a payment should have now, in units a byte: the network's rate, or 1.
     /// </summary>
     [JsonPropertyName("fee_rate")]
     public ulong? FeeRate { get; init; }

@@ -136,7 +136,7 @@ public sealed record ConfirmationFacts(
 {
     /// <summary>Whether the block is final.</summary>
     /// <remarks>
-    /// Derived from the numbers, which say the same, so that it is also right in the answers of nodes before version 0.3.0.
+    /// Derived from the numbers, which say the same.
     /// </remarks>
     [JsonPropertyName("final")]
     public bool Final => Sealers >= Majority;

@@ -136,7 +136,6 @@ public sealed record NetworkFacts(
     [property: JsonPropertyName("seeds")] IReadOnlyList<string> Seeds) : ApiRecord
 {
     /// <summary>What people read after amounts.</summary>
-    /// <remarks>Older nodes do not send it.</remarks>
     [JsonPropertyName("symbol")]
     public string Symbol { get => field ?? "BLOOM"; init; }
 

@@ -2,7 +2,7 @@ namespace BloomCoin.Api;
 
 /// <summary>
 /// The causes of refusals that a program may repeat. An answer has its cause in the header <see cref="Header"/>, and in the field
-/// <see cref="Field"/> of its problem details. Nodes before version 0.12.0 send neither.
+/// <see cref="Field"/> of its problem details.
 /// </summary>
 public static class RefusalCause
 {

@@ -14,7 +14,7 @@ public sealed class ChainParameters
     private ChainParameters(string name, uint blockSeconds, Block genesis, IRuleSet rules) =>
         (_name, BlockSeconds, Genesis, Rules, FileDefinition) = (name, blockSeconds, genesis, rules, (rules as SealedRules)?.Network);
 
-    /// <summary>The network of the public implementation 0.1.0: a block every seven minutes. This node follows it but cannot mine on it.</summary>
+    /// <summary>The network of the original program: a block every seven minutes. This node follows it but cannot mine on it.</summary>
     public static ChainParameters Mainnet { get; } = Unsealed("mainnet", genesisTimestamp: 1_700_000_000, blockSeconds: 420);
 
     /// <summary>The sealed network for development: a block every five seconds.</summary>
@@ -103,7 +103,7 @@ public sealed class ChainParameters
         };
     }
 
-    /// <summary>Returns the parameters of a network with the rules of version 0.1.0. Besides mainnet, only tests need one.</summary>
+    /// <summary>Returns the parameters of a network with the rules of the original program. Besides mainnet, only tests need one.</summary>
     public static ChainParameters Unsealed(string name, uint genesisTimestamp, uint blockSeconds) =>
         new(name, blockSeconds, Chain.Genesis.Create(genesisTimestamp, default), new MainnetRules(blockSeconds));
 

@@ -14,7 +14,6 @@ public static class MergeFollowing
     /// <param name="node">The node.</param>
     /// <param name="after">The height of the last merge that was handled; null to begin with the next block.</param>
     /// <param name="cancellation">Ends the enumeration.</param>
-    /// <exception cref="NotSupportedException">The silos are older than version 0.10.0.</exception>
     public static IAsyncEnumerable<PhaseRound> FollowMerges(
         this IBloomClient node, int? after = null, CancellationToken cancellation = default)
     {

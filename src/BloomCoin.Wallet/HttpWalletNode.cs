@@ -77,7 +77,6 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
         }
     }
 
-    /// <remarks>A node before version 0.7.0 ignores the parameter.</remarks>
     public async Task<bool> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation)
     {
         var route = FormattableString.Invariant($"transactions/{txid}?wait={Math.Ceiling(longest.TotalSeconds)}");

@@ -6,16 +6,11 @@ namespace BloomCoin.Benchmarks;
 /// <param name="Smoke">Whether it has a smoke run, and what that needs.</param>
 internal sealed record Benchmark(string Name, Func<Task> Run, Smoke Smoke = Smoke.None)
 {
-    /// <summary>Other names that select it.</summary>
-    public IReadOnlyList<string> Aliases { get; init; } = [];
-
     /// <summary>What the user must provide first; null if it can run.</summary>
     public string? Lack { get; init; }
 
     /// <summary>The tool that its smoke run needs, as the tests' trait Needs names it.</summary>
     public string? SmokeNeed => Smoke switch { Smoke.WithPostgreSql => "PostgreSQL", Smoke.WithNumPy => "NumPy", _ => null };
-
-    public bool HasName(string name) => name == Name || Aliases.Contains(name);
 }
 
 /// <summary>The kinds of smoke runs. A benchmark has one if all of its sizes pass through <see cref="Sizes"/>.</summary>

@@ -68,17 +68,17 @@ Benchmark[] benchmarks =
     }, Smoke.Alone),
     new("merge", MergeComparison.Run, Smoke.WithNumPy),
     new("costly-blocks", CostlyBlockBenchmark.Run, Smoke.Alone),
-    new("sync", SyncBenchmark.Run, Smoke.WithPostgreSql) { Aliases = ["serving", "cold-serving"] },
+    new("sync", SyncBenchmark.Run, Smoke.WithPostgreSql),
     new("disk", DiskBenchmark.Run),
-    new("aged", AgedBenchmark.Run, Smoke.WithPostgreSql) { Aliases = ["long-sync", "join", "history"] },
-    new("questions", QuestionsBenchmark.Run, Smoke.WithPostgreSql) { Aliases = ["tip"] },
-    new("startup", StartupBenchmark.Run, Smoke.WithPostgreSql) { Aliases = ["bloom"] },
+    new("aged", AgedBenchmark.Run, Smoke.WithPostgreSql),
+    new("questions", QuestionsBenchmark.Run, Smoke.WithPostgreSql),
+    new("startup", StartupBenchmark.Run, Smoke.WithPostgreSql),
     new("receive", () => ReceiveBenchmark.Run(isQuick)),
     new("accept", AcceptBenchmark.Run),
-    new("scale", ScaleBenchmark.Run, Smoke.WithPostgreSql) { Aliases = ["cluster", "phase-path", "acknowledgement", "idle"] },
+    new("scale", ScaleBenchmark.Run, Smoke.WithPostgreSql),
     new("balance", BalanceBenchmark.Run, Smoke.WithPostgreSql),
     new("relay", RelayBenchmark.Run, Smoke.WithPostgreSql),
-    new("latency", LatencyBenchmark.Run, Smoke.WithPostgreSql) { Aliases = ["finality", "lasting"] },
+    new("latency", LatencyBenchmark.Run, Smoke.WithPostgreSql),
     new("neo", () => NeoBenchmark.Run(neo!)) { Lack = NeoBenchmark.FindLack(neo) },
     new("overload", OverloadBenchmark.Run, Smoke.WithPostgreSql),
     new("readers", ReadersBenchmark.Run, Smoke.WithPostgreSql),
@@ -93,13 +93,13 @@ string[] names = [.. args.Where(name => name is not (Quick or List or Sizes.Smok
 
 // --quick runs only the benchmarks that take seconds, with fewer repetitions. Do not use its figures in docs/performance.md.
 if (names is [] && isQuick) names = ["phases", "headers", "blocks", "receive", "accept"];
-if (Array.Find(names, name => !offered.Any(benchmark => benchmark.HasName(name))) is { } unknown)
+if (Array.Find(names, name => !offered.Any(benchmark => benchmark.Name == name)) is { } unknown)
 {
     await Console.Error.WriteLineAsync($"bench: {unknown} is not one of: {string.Join(", ", offered.Select(benchmark => benchmark.Name))}");
     return 2;
 }
 
-Benchmark[] chosen = names is [] ? offered : [.. names.Select(name => offered.First(benchmark => benchmark.HasName(name))).Distinct()];
+Benchmark[] chosen = names is [] ? offered : [.. names.Select(name => offered.First(benchmark => benchmark.Name == name)).Distinct()];
 if (args.Contains(List))
 {
     foreach (var benchmark in chosen)

@@ -30,20 +30,12 @@ public sealed class NodePollTests
         Assert.Equal(2, reads);
     }
 
-    [Theory, InlineData(1), InlineData(3), InlineData(9)]
+    [Theory, InlineData(1), InlineData(3), InlineData(9), InlineData(64)]
     public async Task Only_the_miners_that_the_node_has_are_queried(int count)
     {
         for (var miner = 0; miner < count; miner++)
             _node.Miners[miner] = new(true, 4, 0, 1, 0.5, 0, FakeNode.Phases(0), 0, 0) { Miners = count };
         Assert.Equal(count, (await new NodePoll(_node).Read(CancellationToken.None)).Miners.Count);
         Assert.Equal(Enumerable.Range(0, count), _node.AskedMiners);
-    }
-
-    [Theory, InlineData(8), InlineData(9), InlineData(64)]
-    public async Task All_miners_are_listed(int count)
-    {
-        for (var miner = 0; miner < count; miner++) _node.Miners[miner] = new(true, 4, 0, 1, 0.5, 0, FakeNode.Phases(0), 0, 0);
-        var polled = await new NodePoll(_node).Read(CancellationToken.None);
-        Assert.Equal(Enumerable.Range(0, count), polled.Miners.Select(miner => miner.Key));
     }
 }

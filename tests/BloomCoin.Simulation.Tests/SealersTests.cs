@@ -15,7 +15,7 @@ public sealed class SealersTests
 
     [Theory, Trait("Part", "Shipping")]
     [InlineData("100-killed"), InlineData("31-killed"), InlineData("16-cut"), InlineData("16-far"), InlineData("16-sparse-killed")]
-    [InlineData("7-heavy-paused"), InlineData("7-blooms-killed-back"), InlineData("10-mixed-killed-back")]
+    [InlineData("7-heavy-paused"), InlineData("7-blooms-killed-back"), InlineData("10-killed-back")]
     public void The_network_keeps_its_promises(string network) => RunWell(network);
 
     [Theory, Trait("Part", "Shipping")]

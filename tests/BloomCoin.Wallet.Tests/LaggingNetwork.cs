@@ -48,7 +48,7 @@ internal sealed class LaggingNetwork
     /// <summary>Whether a node sometimes loses its pending payments before it has passed them on.</summary>
     public bool LosesPayments { get; init; }
 
-    /// <summary>Whether refusals name their cause, as they do since version 0.12.0.</summary>
+    /// <summary>Whether refusals name their cause. A proxy can drop the header.</summary>
     public bool NamesCauses { get; init; } = true;
 
     /// <summary>The transactions that were submitted although an accepted one spends the same coin.</summary>

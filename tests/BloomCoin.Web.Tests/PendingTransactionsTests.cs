@@ -1,5 +1,7 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
+using BloomCoin.Chain.Finality;
 using BloomCoin.Client;
 using BloomCoin.Web.Api;
 using Microsoft.Extensions.Time.Testing;
@@ -149,6 +151,30 @@ public sealed class PendingTransactionsTests : IDisposable
             Found += found.Count;
             return Task.FromResult(new TransactionAnswer(TransactionBatch.Of(found), txids.Count, []));
         }
+
+        public Task<Hash256[]> FindPaying(Hash256 address, CancellationToken cancellation) => throw new NotSupportedException();
+
+        public Task<ChainEnd> GetEnd(CancellationToken cancellation) => throw new NotSupportedException();
+
+        public Task<FoundTransaction?> FindTransaction(Hash256 txid, CancellationToken cancellation) => throw new NotSupportedException();
+
+        public Task<VoteSet?> FindCommits(int height, CancellationToken cancellation) => throw new NotSupportedException();
+
+        public Task<ReceiptVotes?> FindReceiptVotes(int height, CancellationToken cancellation) => throw new NotSupportedException();
+
+        public Task<ApprovalReport> Approve(Amendment amendment, CancellationToken cancellation) => throw new NotSupportedException();
+
+        public Task<AmendmentView> GetAmendments(CancellationToken cancellation) => throw new NotSupportedException();
+
+        public Task<bool> Resume(CancellationToken cancellation) => throw new NotSupportedException();
+
+        public Task<LostReport> DeclareLost(string node, CancellationToken cancellation) => throw new NotSupportedException();
+
+        public Task<LostReport> DeclareAllLost(string host, CancellationToken cancellation) => throw new NotSupportedException();
+
+        public Task<KnownNodeList> ListKnownNodes(CancellationToken cancellation) => throw new NotSupportedException();
+
+        public Task<ForgetReport> ForgetNodes(string name, CancellationToken cancellation) => throw new NotSupportedException();
 
         public Task<AvailableFunds> GetAvailable(Hash256 address, CancellationToken cancellation = default) => throw new NotSupportedException();
 

@@ -36,7 +36,7 @@ public sealed class SubmissionTests
         {
             Verdicts =
             [
-                new(Txid, SubmitOutcome.Invalid, 6, "it spends an output, which does not exist"), new(null, SubmitOutcome.Invalid, 1, ""),
+                new(Txid, SubmitOutcome.Invalid, 6, "") { IsOrphan = true }, new(null, SubmitOutcome.Invalid, 1, ""),
             ],
         });
         using var answer = await Post(http, node, ["00", "01"]);

@@ -84,6 +84,9 @@ internal sealed class WebServer : IDisposable
         public Task<PeerList> List(PeerOrder order, bool descending, int count, CancellationToken cancellation = default) => Task.FromResult(new PeerList(
             [new PeerView("203.0.113.5:8333", false, "/test/", 1, 1, 0, null, null, 0, 0, TimeSpan.Zero, "gateway-1", 1)], 1, 0));
 
+        public Task<PeerList> ListPage(PeerOrder order, bool descending, int offset, int count, CancellationToken cancellation = default) =>
+            List(order, descending, count, cancellation);
+
         public Task<PeerState?> GetState(IPEndPoint peer, CancellationToken cancellation = default) => Task.FromResult(
             peer.ToString() == "203.0.113.5:8333" ? new PeerState(null, "/test/", -1, 0, 0, null, null, new long[10], DateTimeOffset.UnixEpoch) : null);
 

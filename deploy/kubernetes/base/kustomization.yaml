@@ -1,6 +1,6 @@
 # Compute silos, gateways, and the network policies between them. An overlay adapts the base to a place. It must provide a PostgreSQL database, the
 # Secret bloomcoin-secrets with postgres-connection-string and dashboard-token, and the ConfigMap bloomcoin-network with network.json, unless it sets
-# Bloom__Network to mainnet or devnet. Without either, the silos join mainnet.
+# Bloom__Network to mainnet or devnet. Without either, the silos do not start.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: bloomcoin

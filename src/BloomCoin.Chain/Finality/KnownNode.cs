@@ -17,7 +17,7 @@ internal sealed record KnownNode(string Name, DateTimeOffset Seen)
     /// <summary>The time after which an absent node is forgotten.</summary>
     public static readonly TimeSpan Lifetime = TimeSpan.FromDays(7);
 
-    /// <summary>Its node ID; null if it or the node that has recorded it is older than version 0.9.0.</summary>
+    /// <summary>Its node ID; null if it has proved none, and in records that versions before 0.9.0 have stored.</summary>
     public Hash256? Id { get; init; }
 
     /// <summary>The IP address at which it was last connected, for the operator.</summary>

@@ -43,7 +43,7 @@ internal sealed class Voter(FinalityState state, VoteSigner? signer)
     /// <summary>The number of votes in memory.</summary>
     public int Votes => _pool.Count;
 
-    /// <summary>Finds stop blocks; null for a node that does not know amendments, as those of version 0.3.0.</summary>
+    /// <summary>Finds stop blocks; null if no block counts as one.</summary>
     public StopBlocks? Stops { get; init; }
 
     /// <summary>Counts votes whose signatures were verified.</summary>
@@ -135,7 +135,7 @@ internal sealed record VoteSigner(Hash256 Key, Func<Ballot, Vote?> Sign);
 /// <param name="MayVote">Whether the sealer's <see cref="VoteMemory"/> lets it vote.</param>
 internal sealed record Circumstances(DateTimeOffset Now, bool MayVote)
 {
-    /// <summary>The time of a clock that never jumps; null for a node without rounds, as those up to version 0.5.0.</summary>
+    /// <summary>The time of a clock that never jumps; null for a node without a key, which needs no rounds.</summary>
     public TimeSpan? Uptime { get; init; }
 }
 

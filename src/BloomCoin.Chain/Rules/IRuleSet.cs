@@ -1,7 +1,8 @@
 namespace BloomCoin.Chain.Rules;
 
 /// <summary>
-/// The rules in which networks differ. <see cref="MainnetRules"/> are those of version 0.1.0, <see cref="SealedRules"/> those of all other networks.
+/// The rules in which networks differ. <see cref="MainnetRules"/> are those of the original program,
+/// <see cref="SealedRules"/> those of all other networks.
 /// </summary>
 /// <remarks>The rules that all networks share are in the static classes of this folder.</remarks>
 public interface IRuleSet

@@ -1,6 +1,6 @@
 namespace BloomCoin.Chain.Rules;
 
-/// <summary>The rules of version 0.1.0: anybody may add blocks, and the best chain has the most work (spec/chain 7 and 8).</summary>
+/// <summary>The rules of the original program: anybody may add blocks, and the best chain has the most work (spec/chain 7 and 8).</summary>
 /// <param name="blockSeconds">The target time between two blocks, in seconds.</param>
 public sealed class MainnetRules(uint blockSeconds) : IRuleSet
 {

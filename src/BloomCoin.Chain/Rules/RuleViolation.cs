@@ -14,15 +14,15 @@ public sealed record RuleViolation(Fault Fault, string Detail)
     /// True if the block's hash covers the fault: no other block with this hash can be valid, and no descendant. Hashes do not cover
     /// certificates and signatures, so a fault in those proves only these bytes invalid.
     /// </summary>
-    public bool CondemnsHash => IsNotIn010 || Fault is Fault.InvalidParent
+    public bool CondemnsHash => IsOwnLimit || Fault is Fault.InvalidParent
         or Fault.MissingOutput or Fault.AlreadySpent or Fault.ImmatureCoinbase or Fault.Locked
         or Fault.OutputsExceedInputs or Fault.ExcessiveReward or Fault.SealedTooSoon;
 
     /// <summary>
-    /// True for rules that version 0.1.0 does not have (spec/networks 6). Its nodes accept and relay such blocks on mainnet, so the sender
+    /// True for rules that the original program does not have (spec/networks 6). Its nodes accept and relay such blocks on mainnet, so the sender
     /// gets no penalty.
     /// </summary>
-    public bool IsNotIn010 => Fault is Fault.TransactionTooLarge or Fault.TooManySignedBytes;
+    public bool IsOwnLimit => Fault is Fault.TransactionTooLarge or Fault.TooManySignedBytes;
 
     /// <summary>Returns for example "rule 3: the merkle root is ..., the header says ...".</summary>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"rule {(int)Rule}: {Detail}");

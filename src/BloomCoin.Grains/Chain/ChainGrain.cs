@@ -37,7 +37,7 @@ internal sealed class ChainGrain
 
     private const string NoVotes = "the network has no votes";
 
-    private readonly HistoryMigration _history;
+    private readonly HistoryCatchUp _history;
     private readonly ChainParameters _parameters;
     private readonly IncidentWatch _incidents;
     private readonly TimeProvider _time;
@@ -52,11 +52,11 @@ internal sealed class ChainGrain
     public ChainGrain(ReplicaSetup setup, IncidentWatch incidents, IServiceProvider services, ILogger<ChainGrain> log)
     {
         (_parameters, _incidents, _time, _log) = (setup.Parameters, incidents, setup.Time, log);
-        _history = new HistoryMigration(setup.Coins, _time, log);
+        _history = new HistoryCatchUp(setup.Coins, _time, log);
         _activity = new SealerActivity(_parameters, _time);
         _flow = new PaymentFlow(_parameters, _time);
         _seen = services.GetService<SeenVotes>();
-        _host = ActivatorUtilities.CreateInstance<ReplicaHost>(services, this, () => Voting!.Scope, incidents, _activity, _flow);
+        _host = ActivatorUtilities.CreateInstance<ReplicaHost>(services, this, incidents, _activity, _flow);
         _replica = new ChainReplica(setup, _host, log);
     }
 

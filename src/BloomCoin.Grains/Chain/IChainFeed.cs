@@ -26,7 +26,7 @@ internal interface IChainFeed : IGrainWithIntegerKey
     [Alias("append-gathered"), ResponseTimeout("00:03:00")]
     Task<AppendReport> AppendGathered(BlockBatch blocks);
 
-    /// <summary>Returns the time since a block arrived; zero if that is not known. Since 0.9.0, like the following methods.</summary>
+    /// <summary>Returns the time since a block arrived; zero if that is not known.</summary>
     [Alias("age")]
     Task<TimeSpan> GetAge(Hash256 block);
 

@@ -69,7 +69,7 @@ internal static class RoleMetadata
     public static string? SealerOf(this ISiloMetadataCache cache, SiloAddress silo) =>
         cache.GetSiloMetadata(silo).Metadata.GetValueOrDefault(SealerKey);
 
-    /// <summary>Returns the shared settings of a silo; none for a silo before version 0.5.0.</summary>
+    /// <summary>Returns the shared settings of a silo; none until its metadata has arrived.</summary>
     public static IEnumerable<KeyValuePair<string, string>> SettingsOf(this ISiloMetadataCache cache, SiloAddress silo) =>
         cache.GetSiloMetadata(silo).Metadata.Where(entry => entry.Key.StartsWith("Bloom:", StringComparison.Ordinal));
 

@@ -35,7 +35,7 @@ internal sealed class CredentialGrain(
         }
     }
 
-    /// <summary>Creates an exception that Orleans can send, without an inner one, whose class earlier gateways do not have.</summary>
+    /// <summary>Creates an exception that Orleans can send, without an inner one, whose class the gateway may not have.</summary>
     private static InvalidOperationException Unsigned(SignerException failure) => new(failure.Message);
 
     /// <summary>One key on two nodes shows only if both prove it. Outside its term, the network may not admit the key.</summary>

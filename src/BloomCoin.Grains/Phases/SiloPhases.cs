@@ -162,9 +162,9 @@ internal sealed record PhaseSnapshot(SiloAddress Silo, long Sequence, int Height
 {
     /// <summary>Merges the rows and releases them. Returns the message for the grain of the height.</summary>
     /// <param name="merge">The caller's own memory for the sums.</param>
-    public PhaseBatch Sum(CircularMerge merge)
+    public PhaseUpdate Sum(CircularMerge merge)
     {
         using (Rows) Rows.MergeInto(merge);
-        return PhaseBatch.OfSum(Height, Added, PhaseSum.Of(Silo, Sequence, Rows.Contributors, merge));
+        return new(Height, Added, PhaseSum.Of(Silo, Sequence, Rows.Contributors, merge));
     }
 }

@@ -14,7 +14,7 @@ internal interface ISyncFeed : IGrainWithIntegerKey
     [Alias("fetch"), OneWay]
     Task Fetch(int height, Hash256 block);
 
-    /// <summary>Asks the other sealers for a block that their votes recommend. A silo of version 0.5.0 drops the call.</summary>
+    /// <summary>Asks the other sealers for a block that their votes recommend.</summary>
     [Alias("fetch.sealers"), OneWay]
     Task FetchFromSealers(Hash256 block);
 

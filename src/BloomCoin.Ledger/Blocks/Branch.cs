@@ -104,13 +104,13 @@ internal sealed class Branch(HeaderWindow window, SealerHistory sealers, ChainWo
     }
 
     /// <summary>
-    /// Checks rules 1 to 5 and 7. A violation of a bound that version 0.1.0 does not have is returned only if the block breaks no other rule: 0.1.0
+    /// Checks rules 1 to 5 and 7. A violation of a limit that only this node has is returned only if the block breaks no other rule: the original program
     /// accepts such a block.
     /// </summary>
     internal static RuleViolation? CheckWithoutCoins(
         CandidateBlock candidate, HeaderWindow parent, SealerHistory turns, ChainParameters parameters, DateTimeOffset now)
     {
-        if (candidate.Violation is { IsNotIn010: false } broken) return broken;
+        if (candidate.Violation is { IsOwnLimit: false } broken) return broken;
         var block = candidate.Block!;
         if (BlockRules.CheckCoinbaseHeight(block, parent.Height + 1) is { } misplaced) return misplaced;
         if (parameters.Rules.CheckTurn(block, parent.Height + 1, turns) is { } early) return early;

@@ -74,7 +74,7 @@ internal sealed class Refusals(ChainParameters parameters, ChainMetrics metrics,
     public BlockRefusal RefuseWithoutParent(ReadOnlyMemory<CandidateBlock> candidates) => Refuse(
         -1,
         candidates,
-        candidates.Span[0].Violation is { IsNotIn010: false } broken
+        candidates.Span[0].Violation is { IsOwnLimit: false } broken
             ? broken
             : new(Fault.DoesNotLink, $"its parent {candidates.Span[0].Parent} is unknown"));
 
@@ -138,7 +138,7 @@ internal sealed class Refusals(ChainParameters parameters, ChainMetrics metrics,
         Fault.DoesNotLink => RefusalKind.Orphan,
         Fault.TimestampTooFarAhead => RefusalKind.TooEarly,
         Fault.NoSealer => RefusalKind.UnknownSealer,
-        _ when violation.IsNotIn010 && parameters == ChainParameters.Mainnet => RefusalKind.Unsupported,
+        _ when violation.IsOwnLimit && parameters == ChainParameters.Mainnet => RefusalKind.Unsupported,
         _ => violation.CondemnsHash ? RefusalKind.Condemned : RefusalKind.Invalid,
     };
 }

@@ -3,7 +3,7 @@ namespace BloomCoin.Ledger.Storage;
 /// <summary>The questions that depend on how a database stores outputs and history.</summary>
 /// <param name="isOwned">The condition for the rows of @address in coin and history.</param>
 /// <param name="preface">What precedes a question that must read an index in its order.</param>
-internal class LedgerStatements(string isOwned = "address = @address", string preface = "")
+internal sealed class LedgerStatements(string isOwned = "address = @address", string preface = "")
 {
     /// <summary>
     /// Number and sum of an address's unspent outputs, and the sum of those that coinbases above @mature created. Reads all of them. Sums
@@ -21,5 +21,5 @@ internal class LedgerStatements(string isOwned = "address = @address", string pr
     /// <summary>Removes the blocks above a height from the history.</summary>
     public string CutHistory { get; init; } = "DELETE FROM history WHERE height > @height";
 
-    protected string WithPreface(string question) => preface + question;
+    private string WithPreface(string question) => preface + question;
 }

@@ -9,20 +9,20 @@ internal sealed partial class PostgreSqlChainStore
 {
     public override Task<IReadOnlyList<Unspent>> ReadUnspent(
         Hash256 address, OutPoint? after, int count, CancellationToken cancellation = default) => Read(
-        db => db.All(layout.SelectUnspent, StoredRows.UnspentOf,
+        db => db.All(PostgreSqlLayout.SelectUnspent, StoredRows.UnspentOf,
             ("@address", address.ToArray()), ("@txid", after?.TxId.ToArray() ?? []), ("@position", after?.Index ?? -1L), ("@count", count)),
         cancellation);
 
     public override Task<IReadOnlyList<Unspent>> ReadLargest(
         Hash256 address, Unspent? after, int count, CancellationToken cancellation = default) => ReadRows(
-        new(layout.SelectLargest,
+        new(PostgreSqlLayout.SelectLargest,
             ("@address", address.ToArray()), ("@amount", (long?)after?.Amount ?? long.MaxValue),
             ("@txid", after?.Output.TxId.ToArray() ?? []), ("@position", after?.Output.Index ?? 0L), ("@count", count)),
         (_, row) => StoredRows.UnspentOf(row), cancellation);
 
     protected override async Task<AddressPayment[]> ReadHistory(StoreSession db, Hash256 address, TransactionPlace before, int count) =>
     [
-        .. await db.All(layout.SelectHistory, StoredRows.HistoryOf,
+        .. await db.All(PostgreSqlLayout.SelectHistory, StoredRows.HistoryOf,
             ("@address", address.ToArray()), ("@height", before.Height), ("@position", before.Position), ("@count", count)),
     ];
 
@@ -44,7 +44,7 @@ internal sealed partial class PostgreSqlChainStore
     {
         await using var batch = BatchOf(db);
         Add(batch, PostgreSqlLayout.UseIndexes);
-        Add(batch, layout.SelectBalances, ("", Bytes(addresses)), ("", Constants.CoinbaseMaturity));   // names would have to be parsed
+        Add(batch, PostgreSqlLayout.SelectBalances, ("", Bytes(addresses)), ("", Constants.CoinbaseMaturity));   // names need parsing
         await using var rows = await batch.ExecuteReaderAsync(db.Cancellation);
         if (rows.FieldCount == 0) await rows.NextResultAsync(db.Cancellation);
         var balances = new AddressBalance?[addresses.Count];

@@ -96,7 +96,7 @@ internal static class RunningSilos
         }
     }
 
-    /// <summary>Stops a node that has joined a silo older than 0.5.0. The table has no versions, so this cannot be known earlier.</summary>
+    /// <summary>Stops a node that has joined a silo without shared settings. The membership table has no versions to check earlier.</summary>
     /// <exception cref="StartupException">Such a silo runs.</exception>
     public static async Task RequireSupportedVersions(IHost node, TimeProvider time)
     {
@@ -109,8 +109,7 @@ internal static class RunningSilos
             var published = metadata.GetSiloMetadata(silo).Metadata;
             if (published.Count == 0 || published.ContainsKey(SharedSettings.ServiceIdKey)) continue;
             await node.StopAsync();
-            throw new StartupException($"the silo at {silo.Endpoint} is older than version 0.5.0, and cannot run beside this one: "
-                + "stop all old silos first, or upgrade them to 0.5.0");
+            throw new StartupException($"the silo at {silo.Endpoint} is too old to run beside this one: stop all old silos first");
         }
     }
 

@@ -9,7 +9,7 @@ namespace BloomCoin.Node.Hosting;
 /// <summary>The settings in which silos may differ only during a rollout, because the node would change whenever a grain moves.</summary>
 internal static class SharedSettings
 {
-    /// <summary>Every silo since version 0.5.0 publishes this setting, and no earlier silo does.</summary>
+    /// <summary>A silo that does not publish this setting is too old to share a cluster.</summary>
     public const string ServiceIdKey = "Bloom:Cluster:ServiceId";
 
     /// <summary>Returns the keys that matter for this silo's roles, with values that everybody may read.</summary>

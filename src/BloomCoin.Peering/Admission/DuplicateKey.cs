@@ -16,10 +16,7 @@ public sealed record DuplicateKey(Hash256 Key, bool IsOwn, bool MustYield)
     /// <param name="own">This node's key; null if it has none.</param>
     /// <param name="nonce">This node's nonce, whose upper half is the time of its start.</param>
     /// <param name="now">The time.</param>
-    /// <remarks>
-    /// Of two nodes, at least one yields. The random nonce of an older version, which never yields, almost always reads as a start before
-    /// this node's or in the future.
-    /// </remarks>
+    /// <remarks>Of two nodes, at least one yields.</remarks>
     public static IEnumerable<DuplicateKey> Find(
         IEnumerable<(Hash256 Key, ulong Nonce)> sealers, Hash256? own, ulong nonce, DateTimeOffset now) =>
         from sealer in sealers.Distinct()

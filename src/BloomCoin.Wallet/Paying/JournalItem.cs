@@ -78,7 +78,7 @@ internal abstract record JournalItem
     /// <summary>Says that neither the transaction with this first payee nor a replacement of it can ever be in a block.</summary>
     public sealed record Discarded(int First) : JournalItem;
 
-    /// <summary>Tells a wallet before version 0.13.0 that another call submits the transaction which it has just signed.</summary>
+    /// <summary>Has no effect, and is never written. Stored journals have it.</summary>
     public sealed record Resumed : JournalItem;
 }
 

@@ -14,6 +14,12 @@ namespace BloomCoin.Web.Api;
 /// </remarks>
 internal sealed class PendingTransactions(IBloomClient node, TimeProvider time) : IDisposable
 {
+    /// <summary>The number of pending transactions to read, highest fee rate first: the limit of <see cref="IMempoolClient.List"/>.</summary>
+    public const int MaxTransactions = 1000;
+
+    /// <summary>The most bytes of transactions to read in one call.</summary>
+    private const int MaxBytes = 8 * 1024 * 1024;
+
     private static readonly TimeSpan Freshness = TimeSpan.FromSeconds(1);
 
     private readonly SemaphoreSlim _lock = new(1, 1);
@@ -49,12 +55,12 @@ internal sealed class PendingTransactions(IBloomClient node, TimeProvider time) 
 
     private async Task<IReadOnlyList<PendingTransaction>> Update(CancellationToken cancellation)
     {
-        var entries = (await node.Mempool.List(WaitingSpends.MaxTransactions, cancellation)).Transactions;
+        var entries = (await node.Mempool.List(MaxTransactions, cancellation)).Transactions;
         var known = _latest.ToDictionary(transaction => transaction.Txid);
         var unknown = entries.Where(entry => !known.ContainsKey(entry.Txid)).Select(entry => entry.Txid).ToArray();
         if (unknown.Length > 0)
         {
-            var answer = await node.Mempool.Find(unknown, WaitingSpends.MaxBytes, cancellation);
+            var answer = await node.Mempool.Find(unknown, MaxBytes, cancellation);
             var added = answer.Found.Split().Select(bytes => Transaction.TryParse(bytes, out var transaction, out _) ? transaction : null).OfType<Transaction>().ToArray();
             var facts = await SpentOutputs.Describe(node, added, cancellation);
             for (var i = 0; i < facts.Count; i++) known[added[i].Id] = new PendingTransaction(added[i].Id, facts[i], "");

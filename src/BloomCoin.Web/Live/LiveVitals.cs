@@ -37,7 +37,7 @@ internal sealed record LiveVitals(double? UntilFinal, IReadOnlyList<LiveVitals.S
 /// <summary>Reads the vitals for the live view. Not thread-safe.</summary>
 internal sealed class VitalsPoll(IGrainFactory grains, TimeProvider time)
 {
-    /// <summary>The longest wait for an answer, and the pause after a failure: a silo of version 0.5.0 logs each call.</summary>
+    /// <summary>The longest wait for an answer, and the pause after a failure.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(10);
 
     private long? _failed;

@@ -95,7 +95,7 @@ const FileDecoders = {
   "application/json": body => decodeJson(body) && new Blob(body.parts),
   "application/octet-stream": body => new Blob(body.parts),
 
-  // A proxy can end a table after any row. So the node adds a last line on request, unless it is older than 0.9.0.
+  // A proxy can end a table after any row. So the node adds a last line on request.
   "text/csv": ({ headers, parts }) => {
     const lastLine = headers.has("Bloom-End") ? `${headers.get("Bloom-End")}\r\n` : "", end = `\n${lastLine}`, table = new Blob(parts);
     const tail = String.fromCharCode(...parts.slice(-end.length).flatMap(part => [...part.slice(-end.length)]));
@@ -229,7 +229,7 @@ const ownNetwork = /** @type {Record<string, string>} */ (genesis ? { "Bloom-Net
 /**
  * Returns whether an answer is from another network than the page.
  * @param {Headers} headers
- * @param {string} [named] The genesis hash in the body. Nodes before version 0.13.0 name it only there.
+ * @param {string} [named] The genesis hash in the body.
  */
 const isForeign = (headers, named) => Boolean(genesis) && (headers.get("Bloom-Network") ?? named ?? genesis) !== genesis;
 

@@ -5,7 +5,7 @@ import { on, showStatus } from "./live.js";
 import { duration } from "./values.js";
 
 /**
- * @typedef {{ reasons: string[], recovering?: string[], needs_operator?: string[] }} Health A silo before 0.7.0 sends only reasons.
+ * @typedef {{ reasons: string[], recovering?: string[], needs_operator?: string[] }} Health
  * @typedef {{ state: "loading" | "healthy" | "slow" | "recovering" | "operator", title: string, detail: string }} Verdict
  */
 

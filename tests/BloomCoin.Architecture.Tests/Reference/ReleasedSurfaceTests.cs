@@ -8,11 +8,12 @@ namespace BloomCoin.Architecture.Tests.Reference;
 public sealed class ReleasedSurfaceTests
 {
     /// <summary>
-    /// Lines of a failure that are no break, each with a comment that says why: for example, a key that has moved to FormerSettings.
+    /// Lines of a failure that are no break, each with a comment that says why.
     /// </summary>
     private static readonly string[] Accepted =
     [
         "Bloom:Mining:GuardEmptyStore: default `false`",   // an only sealer began a second chain, on which coins were spent again
+        "bloom network new: `--no-votes`",   // without votes, a final payment can be undone
     ];
 
     private static readonly string[] Pages = ["bloom.md", "conditions.md", "configuration.md", "http.md", "telemetry.md"];

@@ -12,7 +12,7 @@ namespace BloomCoin.Benchmarks.Serving;
 
 /// <summary>
 /// Asks a node the questions of the API that read the chain, each with its largest page, on a chain of full blocks. The baseline is the
-/// tip, which reads nothing. PostgreSQL is asked as an earlier version has left it, and again after --compact.
+/// tip, which reads nothing.
 /// </summary>
 /// <remarks>BLOOM_BENCH_PAYMENTS sets the number of payments, and BLOOM_BENCH_STORE selects SQLite or PostgreSQL.</remarks>
 internal static class QuestionsBenchmark
@@ -47,11 +47,8 @@ internal static class QuestionsBenchmark
             if (only is not (null or "PostgreSQL")) return;
             var database = await server.CreateDatabase();
             string[] onPostgreSql = ["--Bloom:Storage:Provider=PostgreSql", $"--Bloom:Storage:ConnectionString={database}"];
-            await Write(await ChainStorage.OpenPostgreSql(database, null, null, Compaction.Never, default));
-            await Ask("PostgreSQL of an earlier version", onPostgreSql);
-            var clock = Stopwatch.StartNew();
-            await (await ChainStorage.OpenPostgreSql(database, null, null, Compaction.Now, default)).DisposeAsync();
-            await Ask($"PostgreSQL, compacted in {clock.Elapsed.TotalSeconds:0} s", onPostgreSql);
+            await Write(await ChainStorage.OpenPostgreSql(database));
+            await Ask("PostgreSQL", onPostgreSql);
 
             async Task Write(ChainStorage opened)
             {

@@ -106,7 +106,6 @@ public sealed class ChangeNetworkTests : IDisposable
     [Theory]
     [InlineData(3, "the votes of 3 make a block final for good; 0 may lie", "2 may fail")]
     [InlineData(4, "the votes of 4 make a block final for good; 2 may lie", "1 may fail", "--quorum", "4")]
-    [InlineData(null, "even honest sealers can undo a final payment", "2 may fail", "--no-votes")]
     public async Task A_new_network_has_the_smallest_quorum_unless_told_otherwise(
         int? quorum, string votes, string fail, params string[] options)
     {

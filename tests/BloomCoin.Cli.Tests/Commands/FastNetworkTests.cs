@@ -63,7 +63,7 @@ public sealed class FastNetworkTests : IDisposable
         Assert.Contains("--min-block-time 200ms", _app.Output);
     }
 
-    [Theory, InlineData("99ms"), InlineData("2s"), InlineData("200"), InlineData("0.2s"), InlineData("ms"), InlineData("200ms --no-votes")]
+    [Theory, InlineData("99ms"), InlineData("2s"), InlineData("200"), InlineData("0.2s"), InlineData("ms")]
     public async Task A_bad_value_creates_nothing(string words)
     {
         Assert.NotEqual(0, await _app.Run(["network", "new", Folder, "--sealers", "3", "--min-block-time", .. words.Split(' ')]));

@@ -73,8 +73,8 @@ public sealed class StatementTests(StatementTests.Books books) : IClassFixture<S
         Assert.Equal((0, System.Text.Encoding.UTF8.GetString(bytes), ""), await proxy.Run(Command));
     }
 
-    [Theory, InlineData(false), InlineData(true), InlineData(true, "--from", "2026-01-01"), InlineData(true, "--to", "2025-12-31")]
-    public async Task A_table_that_ends_early_is_refused_also_from_a_node_that_marks_no_end(bool isOld, params string[] period)
+    [Fact]
+    public async Task A_table_that_ends_early_is_refused()
     {
         var answers = new Dictionary<Uri, byte[]>();
         var right = await Run(int.MaxValue);
@@ -88,29 +88,21 @@ public sealed class StatementTests(StatementTests.Books books) : IClassFixture<S
         {
             using var proxy = new ScriptedProxy(async (number, uri, end) =>
             {
-                var path = isOld ? uri.PathAndQuery.Replace("end=true", "", StringComparison.Ordinal) : uri.PathAndQuery;
-                if (!answers.TryGetValue(uri, out var bytes)) answers[uri] = bytes = await books.Http.GetByteArrayAsync(path, end);
+                if (!answers.TryGetValue(uri, out var bytes)) answers[uri] = bytes = await books.Http.GetByteArrayAsync(uri.PathAndQuery, end);
                 var answer = new HttpResponseMessage { Content = new ByteArrayContent(number == 1 ? [.. bytes.Take(length)] : bytes) };
-                if (!isOld) answer.Headers.Add("Bloom-End", "end");
+                answer.Headers.Add("Bloom-End", "end");
                 return answer;
             });
-            var (code, output, _) = await proxy.Run([.. Command, .. period]);
+            var (code, output, _) = await proxy.Run(Command);
             return (code, output);
         }
     }
 
-    [Theory, InlineData("--from", "2026-01-01"), InlineData("--to", "2025-12-31"), InlineData("--to", "2026-01-01T00:00Z")]
-    public async Task A_node_that_knows_no_periods_is_named(string option, string day)
-    {
-        using var proxy = new ScriptedProxy((_, uri, end) => books.Http.GetAsync(uri.AbsolutePath, end));
-        Assert.Contains("ignores --from and --to", (await proxy.Run([.. Command, option, day])).Error, StringComparison.Ordinal);
-    }
-
-    [Theory, InlineData(2), InlineData(null)]   // a node before version 0.9.0 sends no Retry-After
-    public async Task A_statement_waits_until_the_node_has_room_for_it(int? retryAfter)
+    [Fact]
+    public async Task A_statement_waits_until_the_node_has_room_for_it()
     {
         using var proxy = new ScriptedProxy(async (number, uri, end) => number <= 3
-            ? ScriptedProxy.Problem(503, "too many open requests of this kind", retryAfter)
+            ? ScriptedProxy.WithCause(ScriptedProxy.Problem(503, "too many open requests of this kind", 2), RefusalCause.Busy)
             : await books.Http.GetAsync(uri.PathAndQuery, end));
         var (code, output, error) = await proxy.Run(Command);
         Assert.Equal((0, "bloom: too many open requests of this kind; trying again in 2 s"), (code, error.TrimEnd()));

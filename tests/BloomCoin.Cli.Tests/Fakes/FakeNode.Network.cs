@@ -20,9 +20,6 @@ internal sealed partial class FakeNode
 
     public Task<ForgetReport> ForgetNodes(string name, CancellationToken cancellation = default) => Reply(new ForgetReport([name], null));
 
-    Task<ReputationList> IReputationClient.List(bool descending, int offset, int count, CancellationToken cancellation) =>
-        Reply(new ReputationList([.. Bans.Select(ban => new AddressReputation(ban.Address, 0, ban))], Bans.Count));
-
     /// <summary>Forgets all blocks of the best chain but the first ones.</summary>
     public void Rewind(int count)
     {

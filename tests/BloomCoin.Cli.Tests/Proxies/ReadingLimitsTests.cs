@@ -200,7 +200,8 @@ public sealed class ReadingLimitsTests(ProxiedNode node) : IClassFixture<Proxied
         using var whole = new HttpResponseMessage { Content = new ByteArrayContent(backup.ToArray()) };
         using var proxy = new ScriptedProxy((number, _, end) => number == 2
             ? first.Task.WaitAsync(end)
-            : Task.FromResult(number == 1 ? Ok(network) : number >= 12 && isLost ? whole : Problem(503, Busy)));
+            : Task.FromResult(
+                number == 1 ? Ok(network) : number >= 12 && isLost ? whole : WithCause(Problem(503, Busy, 2), RefusalCause.Busy)));
 
         // Without a synchronization context, each request is answered within the call that advances the clock.
         var running = await Task.Factory.StartNew(

@@ -33,12 +33,11 @@ public sealed class RepeatingTests
         Assert.Equal((0, 3), ((await proxy.Run("send", Hex)).Code, proxy.Requests.Count));
     }
 
-    [Theory, InlineData(true), InlineData(false)]   // a node before version 0.12.0 has only its sentence
-    public async Task A_busy_node_is_known_by_its_header(bool hasHeader)
+    [Fact]
+    public async Task A_busy_node_is_known_by_its_header()
     {
-        using var proxy = new ScriptedProxy(number => number == 3 ? Ok(AllAccepted)
-            : hasHeader ? WithCause(Problem(503, "any words", 2), RefusalCause.Busy)
-            : Problem(503, "the node is busy and has not carried out the request; repeat it", 2));
+        using var proxy = new ScriptedProxy(
+            number => number == 3 ? Ok(AllAccepted) : WithCause(Problem(503, "any words", 2), RefusalCause.Busy));
         Assert.Equal((0, 3), ((await proxy.Run("send", Hex, Hex)).Code, proxy.Requests.Count));
     }
 
@@ -67,12 +66,6 @@ public sealed class RepeatingTests
         var isCertain = status == 429;
         Assert.Equal((isCertain ? 1 : 2, isCertain), (code, output.Contains("\"rejected\"", StringComparison.Ordinal)));
         Assert.Equal(!isCertain, error.Contains("may have reached", StringComparison.Ordinal));
-    }
-
-    private static HttpResponseMessage WithCause(HttpResponseMessage answer, string cause)
-    {
-        answer.Headers.Add(RefusalCause.Header, cause);
-        return answer;
     }
 
     private static HttpResponseMessage Rejection(bool isBatch, bool isMissing)

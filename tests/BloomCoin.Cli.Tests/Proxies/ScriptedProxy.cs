@@ -29,6 +29,12 @@ internal sealed class ScriptedProxy(Func<int, Uri, CancellationToken, Task<HttpR
         Headers = { RetryAfter = retryAfter is { } seconds ? new(TimeSpan.FromSeconds(seconds)) : null },
     };
 
+    public static HttpResponseMessage WithCause(HttpResponseMessage answer, string cause)
+    {
+        answer.Headers.Add(RefusalCause.Header, cause);
+        return answer;
+    }
+
     public NodeApi Connect(string address = "https://node.invalid/") => new(new Uri(address), "token", Pauses, this) { LimitTime = Limits };
 
     public async Task<(int Code, string Output, string Error)> Run(params string[] arguments)

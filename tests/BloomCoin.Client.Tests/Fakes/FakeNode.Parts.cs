@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 
 namespace BloomCoin.Client.Tests.Fakes;
 
@@ -71,6 +72,12 @@ internal sealed partial class FakeNode :
 
     Task<MinerState?> IMinersClient.GetState(int number, CancellationToken cancellation) => GetMiner(number, cancellation);
 
+    async Task<ReceiptVotes?> IChainClient.FindReceiptVotes(int height, CancellationToken cancellation) =>
+        await ((IChainClient)this).FindCommits(height, cancellation) is { } commits ? new ReceiptVotes(commits, []) : null;
+
+    Task<PeerList> IPeersClient.ListPage(PeerOrder order, bool descending, int offset, int count, CancellationToken cancellation) =>
+        offset == 0 ? GetPeers(order, descending, count, cancellation) : throw new NotSupportedException();
+
     Task<PeerList> IPeersClient.List(PeerOrder order, bool descending, int count, CancellationToken cancellation) =>
         GetPeers(order, descending, count, cancellation);
 
@@ -87,4 +94,21 @@ internal sealed partial class FakeNode :
     {
         for (var next = (int)(after?.Sequence ?? Events.Count); next < Events.Count; next++) yield return await Answer(() => Events[next], cancellation);
     }
+
+    IGrainFactory IBloomClient.GetGrainFactory() => throw new NotSupportedException();
+
+    Task<ReputationList> IReputationClient.List(bool descending, int offset, int count, CancellationToken cancellation) =>
+        Answer(() => new ReputationList([.. Bans.Select(ban => new AddressReputation(ban.Address, 0, ban))], Bans.Count), cancellation);
+
+    Task<ApprovalReport> IChainClient.Approve(Amendment amendment, CancellationToken cancellation) => throw new NotSupportedException();
+
+    Task<AmendmentView> IChainClient.GetAmendments(CancellationToken cancellation) => throw new NotSupportedException();
+
+    Task<LostReport> IChainClient.DeclareLost(string node, CancellationToken cancellation) => throw new NotSupportedException();
+
+    Task<LostReport> IChainClient.DeclareAllLost(string host, CancellationToken cancellation) => throw new NotSupportedException();
+
+    Task<KnownNodeList> IChainClient.ListKnownNodes(CancellationToken cancellation) => throw new NotSupportedException();
+
+    Task<ForgetReport> IChainClient.ForgetNodes(string name, CancellationToken cancellation) => throw new NotSupportedException();
 }

@@ -36,7 +36,8 @@ internal sealed partial class FakeNode
     public Task<MinerState?> GetMiner(int number, CancellationToken cancellation = default)
     {
         lock (AskedMiners) AskedMiners.Add(number);
-        return Answer<MinerState?>(() => Miners.GetValueOrDefault(number, Idle), cancellation);
+        return Answer<MinerState?>(
+            () => Miners.GetValueOrDefault(number, Idle) is var state ? state with { Miners = state.Miners ?? 8 } : null, cancellation);
     }
 
     public Task<SyncStatus> GetSyncStatus(CancellationToken cancellation = default) =>

@@ -40,6 +40,8 @@ internal sealed class FakePeerGrain(FakeNode node) : Grain, IPeerGrain
 
     public Task Note(PeerEvent what, int count) => throw new NotSupportedException();
 
+    public Task NoteViolation(PeerEvent what, string detail) => throw new NotSupportedException();
+
     public Task Disconnect(PeerSocket socket, PeerFault fault, string detail) => throw new NotSupportedException();
 }
 
@@ -70,6 +72,8 @@ internal sealed class FakeReputationGrain(FakeNode node) : Grain, IReputationGra
     public Task<bool> Unban() => node.Unban(Address, CancellationToken.None);
 
     public Task Note(PeerEvent what, int count) => throw new NotSupportedException();
+
+    public Task NoteViolation(PeerEvent what, string detail) => throw new NotSupportedException();
 
     public Task<MessageBudget[]> Lease(SiloAddress gateway, SpentBudget[] spent) => throw new NotSupportedException();
 

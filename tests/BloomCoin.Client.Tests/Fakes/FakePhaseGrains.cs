@@ -11,7 +11,7 @@ internal sealed class FakePhaseHeightGrain(FakeNode node) : Grain, IPhaseHeightG
         return node.GetPhases(height, CancellationToken.None);
     }
 
-    public Task<MergedPhases?> Contribute(PhaseBatch valid) => throw new NotSupportedException();
+    public Task<MergedPhases?> Contribute(PhaseUpdate update) => throw new NotSupportedException();
 
     public Task<MergedPhases> ContributeOwn(string miner, float coherence, byte[] phases) => throw new NotSupportedException();
 

@@ -5,8 +5,8 @@ using BloomCoin.Testing.Processes;
 namespace BloomCoin.Client.Tests.Packages;
 
 /// <summary>
-/// Packs the libraries and uses them outside of this repository: in the example of the README with the other files of the sample, and in the sample as
-/// version 0.1.0 had it. The node and bloom are installed as .NET tools. The SDK compares each library with that of the last release.
+/// Packs the libraries and uses them outside of this repository: in the example of the README with the other files of the sample.
+/// The node and bloom are installed as .NET tools.
 /// </summary>
 [Trait("Needs", "Time"), Trait("Needs", "Releases")]
 [NeedsLinux("the tools that it installs and starts")]
@@ -19,18 +19,15 @@ public sealed class PackageTests : IDisposable
     private string Packages => PathOf("packages");
 
     [Fact]
-    public async Task Applications_of_this_version_and_of_0_1_0_compile_with_the_packages_alone_and_work_with_the_tools()
+    public async Task An_application_compiles_with_the_packages_alone_and_works_with_the_tools()
     {
         await DotNet.Run(Repository.Root, "pack", "-c", Repository.Configuration, "--no-build", "-o", Packages, "-v", "quiet");
         foreach (var library in Libraries) HasWhatAPackageNeeds(library);
 
         await Write("app", "src/BloomCoin.Client.Sample");
         await File.WriteAllTextAsync(PathOf("app", "Program.cs"), ExampleOfTheReadme());
-        await Write("older", "tests/vectors/sample-0.1.0");
         await File.WriteAllTextAsync(PathOf("nuget.config"), await SourcesAndWhatIsHere());
-        await File.WriteAllTextAsync(PathOf("both.slnx"), "<Solution><Project Path=\"app/app.csproj\" /><Project Path=\"older/older.csproj\" /></Solution>");
-        await DotNet.Run(_folder.FullName, "build", "both.slnx", "-c", "Release", "-v", "quiet", "--packages", PathOf("restored"));
-        Assert.All(["app", "older"], name => Assert.True(File.Exists(PathOf(name, $"bin/Release/net10.0/{name}.dll")), $"{name} was not built"));
+        await DotNet.Run(_folder.FullName, "build", "app/app.csproj", "-c", "Release", "-v", "quiet", "--packages", PathOf("restored"));
 
         foreach (var tool in (string[])["BloomCoin.Node", "BloomCoin.Cli"]) await DotNet.Run(_folder.FullName, "tool", "install", tool, "--tool-path", "tools", "--source", Packages);
         var (ports, empty) = (NodePorts.Free(), _folder.CreateSubdirectory("empty").FullName);

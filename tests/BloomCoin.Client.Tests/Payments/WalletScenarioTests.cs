@@ -21,7 +21,9 @@ public sealed class WalletScenarioTests
     {
         using var key = TestBlocks.VectorKey(0);
         var scenario = new PayingScenario(name);
-        var node = new OrleansWalletNode(new ScenarioNode(scenario, key.Address).CreateClient());
+        var node = Interceptor.Of<IWalletNode>(   // a scenario answers only polls
+            new OrleansWalletNode(new ScenarioNode(scenario, key.Address).CreateClient()),
+            (method, _) => method == nameof(IWalletNode.WaitUntilFinal) ? Task.FromResult(false) : null);
         using var wallet = new BloomWallet(node, key, new MemoryJournal()) { Time = new SkippingTime() };
 
         var failure = await Record.ExceptionAsync(() => wallet.Pay("order 1", new Payee(TestBlocks.Bob, 100)));
@@ -77,7 +79,6 @@ public sealed class WalletScenarioTests
                     method == nameof(IChainClient.FindTransaction) && _submitted.ContainsKey((Hash256)args[0]!)
                         ? Task.FromResult(FindInBlock())
                         : null),
-                ["get_Events"] = Interceptor.Of<IEventsClient>(_node, (_, _) => throw new NotSupportedException()),
             };
             return Interceptor.Of<IBloomClient>(_node, (method, _) => parts.GetValueOrDefault(method));
         }

@@ -32,7 +32,8 @@ public sealed class LedgerAndMempoolTests
         Assert.Equal(new(9, 5, 5, 1), await client.Ledger.GetBalance(TestBlocks.Alice, default));
         Assert.Equal(1501, (await client.Ledger.GetSupply(default)).Outputs);
         Assert.Equal([new(coin, 5, 9, true)], await client.Ledger.GetUnspent(TestBlocks.Alice, null, 10, default));
-        Assert.Equal(node.Owned[TestBlocks.Bob], await client.Ledger.ReadUnspent(TestBlocks.Bob).ToListAsync());
+        var page = await client.Ledger.GetUnspent(TestBlocks.Bob, null, 1000, default);
+        Assert.Equal(node.Owned[TestBlocks.Bob], page.Concat(await client.Ledger.GetUnspent(TestBlocks.Bob, page[^1].Output, 1000, default)));
 
         await CheckMempool(client, TestBlocks.Spend(coin, 4, TestBlocks.Bob));
     }

@@ -14,7 +14,7 @@ using Orleans.Runtime;
 
 namespace BloomCoin.Client.Tests.Silo;
 
-/// <summary>An application of the table in SetUpTests. This file is also compiled with released libraries, from 0.5.0 on.</summary>
+/// <summary>An application of the table in SetUpTests.</summary>
 /// <param name="Client">The column: the application's own Orleans client.</param>
 /// <param name="Extra">The row: what else the application does.</param>
 /// <param name="Node">What <see cref="IBloomClient"/> must reach.</param>

@@ -97,7 +97,7 @@ public sealed class ConfigurationTests : IDisposable
         });
     }
 
-    [Fact]   // as overlays for version 0.1.0 do
+    [Fact]
     public void An_overlay_that_sets_the_network_by_its_name_needs_no_definition() => Assert.All(Overlay.Local.Manifests.Silos, silo =>
         Assert.True(Assert.Single(silo.Pod.Volumes, volume => volume.Name == "network").ConfigMap.Optional));
 

@@ -9,7 +9,7 @@ namespace BloomCoin.Deploy.Tests.Kubernetes;
 
 /// <summary>
 /// Runs the commands of the jobs in overlays/aks as processes on PostgreSQL, with the variables and files of their pods. The login is no
-/// superuser, and the database has the layout of version 0.2.0.
+/// superuser.
 /// </summary>
 [Trait("Needs", "Kubectl"), Trait("Needs", "PostgreSQL"), Trait("Part", "Shipping")]
 public sealed class JobRehearsalTests : IAsyncLifetime
@@ -192,13 +192,6 @@ public sealed class JobRehearsalTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_database_is_compacted()
-    {
-        Assert.Equal("the database is compact", await Succeed("compact"));
-        Assert.Equal(true, await Sql("SELECT to_regclass('maker') IS NOT NULL"));
-    }
-
-    [Fact]
     public async Task The_command_of_the_azure_page_marks_a_server_other_than_that_of_the_silos()
     {
         var (real, host) = (_database, new NpgsqlConnectionStringBuilder(_database).Host!);
@@ -214,7 +207,7 @@ public sealed class JobRehearsalTests : IAsyncLifetime
 
     private async Task Plant(ChainParameters network)
     {
-        await using var storage = await ChainStorage.OpenPostgreSql(_database, null, null, Compaction.Never, default);
+        await using var storage = await ChainStorage.OpenPostgreSql(_database);
         await GenesisBlock.Plant(storage.Chain, network, default);
     }
 
@@ -241,9 +234,8 @@ public sealed class JobRehearsalTests : IAsyncLifetime
     {
         var container = Manifests.Jobs.Single(one => one.Name == job).Pod.Containers.Single();
         var variables = Environment.Variables(container).Select(variable => (variable.Key, InPod(variable.Value)));
-        await using var process = container.Command is { } command
-            ? ChildProcess.StartCommand(job, other is [] ? [.. command.Select(InPod)] : other, environment: variables)
-            : ChildProcess.Start("BloomCoin.Node", container.Args, environment: variables);
+        await using var process = ChildProcess.StartCommand(
+            job, other is [] ? [.. container.Command.Select(InPod)] : other, environment: variables);
         return await process.ExitAndLines();
 
         string InPod(string value) => value.StartsWith('/') ? _pod.Path(value[1..]) : value;

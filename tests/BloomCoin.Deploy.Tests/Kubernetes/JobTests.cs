@@ -11,7 +11,7 @@ public sealed class JobTests
     public void No_job_runs_by_itself_or_twice(string overlay)
     {
         var jobs = Overlay.Named(overlay).Manifests.Of<V1CronJob>().ToList();
-        Assert.Equal(["backup", "compact", "console", "restore"], jobs.Select(job => job.Metadata.Name));
+        Assert.Equal(["backup", "console", "restore"], jobs.Select(job => job.Metadata.Name));
         Assert.All(jobs, job => Assert.Equal((true, 0), (job.Spec.Suspend, job.Spec.JobTemplate.Spec.BackoffLimit)));
     }
 
@@ -36,14 +36,13 @@ public sealed class JobTests
     }
 
     [Theory, InlineData("local"), InlineData("aks")]
-    public void The_programs_have_the_versions_of_the_server_and_of_the_silos(string overlay)
+    public void The_programs_have_the_version_of_the_server(string overlay)
     {
         var manifests = Overlay.Named(overlay).Manifests;
         var server = overlay == "local"
             ? manifests.WorkloadNamed("postgres").Pod.Containers.Single().Image
             : $"postgres:{Snapshot.Only("Microsoft.DBforPostgreSQL/flexibleServers").At("properties.version").Trim('"')}";
-        Assert.All(manifests.Jobs, job =>
-            Assert.Equal(job.Name == "compact" ? manifests.Silos.First().Silo.Image : server, job.Pod.Containers.Single().Image));
+        Assert.All(manifests.Jobs, job => Assert.Equal(server, job.Pod.Containers.Single().Image));
     }
 
     [Fact]   // the driver creates the Secret only for a pod that mounts the vault, which also has the sealer's key

@@ -59,4 +59,12 @@ internal abstract class ScriptedFinality : IFinalityGrain, IAmendmentGrain
     }
 
     private sealed class Instance : ScriptedFinality;
+
+    public Task<LostReport> DeclareLost(string node) => throw new NotSupportedException();
+
+    public Task<LostReport> DeclareAllLost(string host) => throw new NotSupportedException();
+
+    public Task<KnownNodeList> ListKnownNodes() => throw new NotSupportedException();
+
+    public Task<ForgetReport> ForgetNodes(string name) => throw new NotSupportedException();
 }

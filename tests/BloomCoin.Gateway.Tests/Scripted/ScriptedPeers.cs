@@ -49,6 +49,7 @@ public class ScriptedPeerGrain : DispatchProxy
         }
 
         if (targetMethod?.Name == nameof(IPeerGrain.Note)) _peers!.Notes.Enqueue((_key, (PeerEvent)args![0]!, (int)args[1]!));
+        else if (targetMethod?.Name == nameof(IPeerGrain.NoteViolation)) _peers!.Notes.Enqueue((_key, (PeerEvent)args![0]!, 1));
         else if (targetMethod?.Name == nameof(IPeerGrain.Connected)) _peers!.Reports.Enqueue((PeerConnected)args![0]!);
         else if (targetMethod?.Name == nameof(IPeerGrain.Disconnected)) _peers!.Ends.Enqueue((Guid)args![0]!);
         else throw new NotSupportedException(targetMethod?.Name);

@@ -85,7 +85,7 @@ internal sealed class ScriptedHeight(int height, ScriptedPhases phases, TimeProv
     /// <summary>Adds the phases of a miner of this node.</summary>
     public void Mine(float coherence, byte[] quantized) => Hold("miner", coherence, MemoryMarshal.Cast<byte, ushort>(quantized));
 
-    public Task<MergedPhases?> Contribute(PhaseBatch valid) => throw new NotSupportedException();
+    public Task<MergedPhases?> Contribute(PhaseUpdate update) => throw new NotSupportedException();
 
     public Task<MergedPhases> ContributeOwn(string miner, float coherence, byte[] phases) => throw new NotSupportedException();
 

@@ -23,6 +23,8 @@ internal sealed class ScriptedReputation : IReputationGrain
     /// <summary>Returns the task that completes when a lease has ended. The default is a completed one.</summary>
     public Func<Task> OnEnd { get; set; } = () => Task.CompletedTask;
 
+    public Task NoteViolation(PeerEvent what, string detail) => Note(what, 1);
+
     public Task Note(PeerEvent what, int count)
     {
         Noted.Enqueue((what, count));

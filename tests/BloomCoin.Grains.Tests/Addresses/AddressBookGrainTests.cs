@@ -63,7 +63,7 @@ public sealed class AddressBookGrainTests
         await using var cluster = await Start();
         var peer = IPEndPoint.Parse("8.1.1.1:8333");
         await Add(cluster, "9.9.9.9", ["8.1.1.1:8333"]);
-        await cluster.Book.Scored("8.1.1.1", 0.05);
+        await cluster.Book.AsReference<IScoreFeed>().Add([("8.1.1.1", 0.05, cluster.Time.GetUtcNow())]);
         Assert.Empty(await cluster.Book.Select(Any));
 
         cluster.Time.Advance(TimeSpan.FromHours(1));   // the score recovers to 0.15

@@ -86,11 +86,11 @@ public sealed class PeersGrainTests
     }
 
     [Fact]
-    public void Sealers_come_first_by_rank_and_peers_of_older_gateways_last()
+    public void Sealers_come_first_by_rank()
     {
         PeerView[] peers = [Three[0], Three[1] with { Rank = "outbound" }, Three[2] with { Rank = "sealer" }];
         Assert.Equal("3 2 1", Names(PeerOrders.First(peers, PeerOrder.Rank, descending: false, 3)));
-        Assert.Equal("2 3 1", Names(PeerOrders.First(peers, PeerOrder.Rank, descending: true, 3)));
+        Assert.Equal("1 2 3", Names(PeerOrders.First(peers, PeerOrder.Rank, descending: true, 3)));
         Assert.Equal(Enum.GetNames<Peering.PeerRank>(), PeerOrders.Ranks, StringComparer.OrdinalIgnoreCase);
     }
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using BloomCoin.Abstractions;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Ledger.Tests.Support;
 using Microsoft.Extensions.Logging;
 
@@ -20,6 +21,10 @@ internal sealed class ScriptedGateway(GrainId id, Silo silo, ILoggerFactory logg
         peers.Tips.Enqueue(news);
         return Task.CompletedTask;
     }
+
+    public Task SeekNodes() => Task.CompletedTask;
+
+    public Task OnApprovals(Proposal proposal, Guid? source) => Task.CompletedTask;
 
     public Task OnVotes(VoteNews news)
     {

@@ -22,7 +22,7 @@ public sealed class SubmitTests : IAsyncLifetime
     {
         var payment = _scene.Pay(1);
         var verdict = Assert.Single(await _scene.Submit(Peer, payment));
-        Assert.Equal(new SubmitVerdict(payment.Id, SubmitOutcome.Accepted, 0, ""), verdict);
+        Assert.Equal(new SubmitVerdict(payment.Id, SubmitOutcome.Accepted, 0, "") { IsOrphan = false }, verdict);
 
         Assert.Equal([payment.Id], await _scene.KeptIds());
         Assert.Equal((Peer, false), ((await _scene.AwaitNews(payment.Id)) is var news ? (news.Source!.Value, news.Again) : default));
@@ -76,9 +76,6 @@ public sealed class SubmitTests : IAsyncLifetime
         Assert.True(early.HasMissingInput());
         Assert.True((early with { Reason = "in other words" }).HasMissingInput());
         Assert.DoesNotContain(later, verdict => verdict.HasMissingInput());
-
-        var ofOlderSilo = new SubmitVerdict(early.Txid, early.Outcome, early.Rule, early.Reason);
-        Assert.Equal((early, true), (ofOlderSilo, ofOlderSilo.HasMissingInput()));
         Assert.False((early with { RivalHeight = 5 }).HasMissingInput());
     }
 

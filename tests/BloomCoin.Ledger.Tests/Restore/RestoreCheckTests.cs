@@ -257,25 +257,25 @@ public sealed class RestoreCheckTests : IAsyncLifetime
     }
 }
 
-/// <summary>The same check in both layouts of PostgreSQL.</summary>
+/// <summary>The same check on PostgreSQL.</summary>
 [Trait("Needs", "PostgreSQL")]
 public sealed class PostgreSqlRestoreCheckTests(PostgreSqlServer server)
 {
-    [Theory, InlineData(Compaction.Never, "coin", "history"), InlineData(Compaction.IfEmpty, "output", "entry")]
-    public async Task A_true_chain_passes_and_edits_are_found(Compaction compaction, string outputs, string history)
+    [Fact]
+    public async Task A_true_chain_passes_and_edits_are_found()
     {
         var database = await server.CreateDatabase();
-        await using var storage = await ChainStorage.OpenPostgreSql(database, null, null, compaction, CancellationToken.None);
+        await using var storage = await ChainStorage.OpenPostgreSql(database);
         var chain = new RestoredChain(storage);
         await chain.Add(8);
         await chain.Commit(6);
         Assert.Null(await chain.Check());
 
-        await Sql.Run(database, $"UPDATE {outputs} SET spent_height = 99 WHERE amount = {RestoredChain.Price}");
+        await Sql.Run(database, $"UPDATE output SET spent_height = 99 WHERE amount = {RestoredChain.Price}");
         Assert.Contains("no block spends 8 of the outputs", await chain.Check(), StringComparison.Ordinal);
-        await Sql.Run(database, $"UPDATE {history} SET received = received + 1 WHERE height = 7");
+        await Sql.Run(database, "UPDATE entry SET received = received + 1 WHERE height = 7");
         Assert.Contains("a balance at height 7", await chain.Check(), StringComparison.Ordinal);
-        await Sql.Run(database, $"UPDATE {outputs} SET amount = 9000000 WHERE amount = {RestoredChain.Price}");
+        await Sql.Run(database, $"UPDATE output SET amount = 9000000 WHERE amount = {RestoredChain.Price}");
         Assert.Contains("is not as block 7 has created it", await chain.Check(), StringComparison.Ordinal);
     }
 }

@@ -1,6 +1,5 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
-using BloomCoin.Ledger.Votes;
 
 namespace BloomCoin.Ledger.Tests.Support;
 
@@ -16,6 +15,6 @@ internal static class Connected
     public static ConnectedNode Peer(char? id, Hash256? key = null, string? at = null) =>
         new(key?.ToString() ?? Router, at is null ? [] : [at]) { Id = id is { } c ? HashOf(c) : null, Host = Router, IsExamined = true };
 
-    /// <summary>Returns peers of earlier versions, which are known by their keys or addresses.</summary>
-    public static ConnectedNode[] Named(params string[] names) => NodesWithoutId.ListConnected(names, [], []);
+    /// <summary>Returns peers without IDs, which are known by their keys or addresses.</summary>
+    public static ConnectedNode[] Named(params string[] names) => [.. names.Select(name => new ConnectedNode(name, []) { IsExamined = true })];
 }

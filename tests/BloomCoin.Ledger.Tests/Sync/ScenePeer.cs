@@ -55,6 +55,8 @@ internal sealed class ScenePeer(ScriptedPeer script, FakeTimeProvider time) : IP
         }
     }
 
+    public Task NoteViolation(PeerEvent what, string detail) => Note(what, 1);
+
     public Task Note(PeerEvent what, int count)
     {
         _events[what] = CountOf(what) + count;

@@ -62,7 +62,7 @@ public sealed class FailingSignerTests
         await node.Open(await node.BackUp());
         await node.Restart();
         node.Time.Advance(TimeSpan.FromMinutes(1));
-        Assert.True(node.Voting.GetView() is { NeedsBlock: true, BlockRequest: null });
+        Assert.Null(node.Voting.GetView().BlockRequest);
         await Repair(node);
         Assert.NotNull(node.Voting.GetView().BlockRequest);
     }

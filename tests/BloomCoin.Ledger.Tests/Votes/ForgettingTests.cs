@@ -148,7 +148,7 @@ public sealed class ForgettingTests
         await using var node = await VotingScene.Start("b", quorum: 1);
         await node.Restart(key: null);
         await node.Commit((await node.Add(node.Genesis, "b"))[0], "b");
-        await Hear(node, new PeerNews { Nodes = NodesWithoutId.ListConnected(["10.0.0.1", "shop"], [], [new("sealer:8333", "10.0.0.1")]) });
+        await Hear(node, new PeerNews { Nodes = [Connected.Peer(id: null, at: "sealer:8333"), .. Connected.Named("shop")] });
         var alone = new PeerNews { Dialled = [new("sealer:8333", null)] };
         await node.Restart('b');
         Assert.Contains("No answer from: sealer:8333, shop. ", await node.Read(ConditionKind.SealerWaits));   // before any gateway reports

@@ -34,8 +34,7 @@ public sealed class ClientRightsTests(ClientRightsTests.Sealer sealer) : IClassF
     }
 
     [Theory]
-    [InlineData("", "a client without Bloom:Client:Token may only read (Bloom:Cluster:ClientRights). BloomCoin.Client before 0.5.0 "
-        + "refuses that token setting: upgrade the library, or set Bloom:Cluster:ClientRights=operate on the node")]
+    [InlineData("", "a client without Bloom:Client:Token may only read (Bloom:Cluster:ClientRights)")]
     [InlineData(Shop, "the token in Bloom:Client:Token may only pay")]
     [InlineData("a mistyped secret", "the silo of this grain does not know the token in Bloom:Client:Token")]
     public async Task The_sealer_signs_nothing_for_a_client_without_the_right(string token, string reason)

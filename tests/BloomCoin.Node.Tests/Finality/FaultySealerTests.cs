@@ -29,33 +29,6 @@ public sealed class FaultySealerTests
         await Pay(network);
     }
 
-    [Fact, Trait("Needs", "Releases")]
-    public async Task A_chain_that_version_0_5_0_has_left_stuck_goes_on_after_the_upgrade()
-    {
-        await using var network = new RelayedNetwork(nodes: 4, all => all with { GenesisTime = all.GenesisTime - 200 });
-        var (parameters, blocks) = (ChainParameters.Sealed(network.Files.Definition), new BlockBatchBuilder());
-        var end = new SealedBlocks.ChainEnd(parameters.GenesisHash, 0, parameters.Genesis.Header.Timestamp, Constants.EasiestDifficulty);
-        while (end.Height < 150)
-        {
-            var block = SealedBlocks.Bare(parameters, end, network.Files.Keys[end.Height % 4], end.Timestamp + 1, carried: null);
-            blocks.Add(block.Bytes.Span);
-            end = end.After(block);
-        }
-
-        var released = await ReleasedBuild.ProgramOf("0.5.0");
-        foreach (var node in Honest) network[node] = await NodeProcess.Start(network.SettingsOf(node) with { Program = released });
-        await using (var client = await Bloom.Connect(network[0])) await client.Node.Chain.Append(blocks.Build());
-        await Eventually.True("the chain is final", async () =>
-        {
-            foreach (var node in Honest) await Bloom.Run(network[node], "resume", "--yes");   // the test has sealed with their keys
-            return await network.TipOf(0) is { Height: 150, Confirmations.Final: true };
-        });
-
-        foreach (var node in Honest) await network.Stop(node);
-        await network.Start(Honest);
-        await network.Pay(Honest);
-    }
-
     [Fact]
     public async Task Payments_become_final_while_a_sealer_splits_every_height_and_status_names_the_key_and_the_others_remove_it()
     {

@@ -18,12 +18,6 @@ public sealed class KeylessEntryTests : IAsyncDisposable
     private const int Coins = 300;
     private const ulong Amount = 1_000_000, Fee = 1000;
 
-    /// <summary>
-    /// The messages that version 0.4.0 may drop although they keep to its limits. Its leases of an address's budget are short, and
-    /// connections can race for the last token of each. Senders without a pace would exceed the budget by about 70.
-    /// </summary>
-    private const int LostInRaces = 12;
-
     private readonly List<NodeStore> _stores = [];
     private readonly List<TestNode> _nodes = [];
     private readonly OwnNetwork _network = new(sealers: 1, change: network => network with
@@ -51,15 +45,11 @@ public sealed class KeylessEntryTests : IAsyncDisposable
         await Eventually.True("all payments have arrived", async () => (await ClientOf(sealer).Mempool.List(1)).Count == payments.Count);
     }
 
-    [Theory, InlineData(false), InlineData(true)]
-    [Trait("Needs", "Releases")]
-    public async Task Three_nodes_behind_one_address_keep_to_its_budget_and_lose_no_payment(bool isVersion040)
+    [Fact]
+    public async Task Three_nodes_behind_one_address_keep_to_its_budget_and_lose_no_payment()
     {
         const int Rounds = 60;
-        if (isVersion040)
-            _nodes.Add(await NodeProcess.Start(Settings() with { Program = await ReleasedBuild.ProgramOf("0.4.0") }));
-
-        var sealer = isVersion040 ? _nodes[0] : await Start();
+        var sealer = await Start();
         HostedNode[] readers = [await Start(sealer), await Start(sealer), await Start(sealer)];
 
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(110));   // each payment could get an inventory of its own
@@ -71,7 +61,7 @@ public sealed class KeylessEntryTests : IAsyncDisposable
             (await client.Node.Mempool.List(1)).Count == Rounds * readers.Length);
         using var http = new HttpClient();
         var metrics = new Samples(await http.GetStringAsync(new Uri($"http://{IPAddress.Loopback}:{sealer.Ports.Http}/metrics")));
-        Assert.InRange(metrics.Sum("bloom_gateway_dropped_messages"), 0, isVersion040 ? LostInRaces : 0);
+        Assert.Equal(0, metrics.Sum("bloom_gateway_dropped_messages"));
         Assert.True(metrics.Sum("bloom_gateway_received_messages") > Rounds);
     }
 

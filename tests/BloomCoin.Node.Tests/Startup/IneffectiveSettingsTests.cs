@@ -64,7 +64,7 @@ public sealed class IneffectiveSettingsTests
         Assert.False(node.Process.Says("secret"));
     }
 
-    [Theory, InlineData(0, "--migrate"), InlineData(2, "--compact"), InlineData(2, "--restore", "missing.backup")]
+    [Theory, InlineData(0, "--migrate"), InlineData(0, "--compact"), InlineData(2, "--restore", "missing.backup")]
     public async Task A_command_warns_first(int code, params string[] command)
     {
         using var store = NodeStore.Sqlite();

@@ -6,7 +6,7 @@ using Npgsql;
 
 namespace BloomCoin.Node.Tests.Startup;
 
-/// <summary>The commands --health, --migrate, --compact, --version and --help.</summary>
+/// <summary>The commands --health, --migrate, --version and --help.</summary>
 [Trait("Needs", "Time")]
 public sealed class MaintenanceCommandTests(PostgreSqlServer server)
 {
@@ -45,45 +45,17 @@ public sealed class MaintenanceCommandTests(PostgreSqlServer server)
     }
 
     [Fact, Trait("Needs", "PostgreSQL")]
-    public async Task Compact_keeps_the_chain_and_needs_postgresql_without_silos()
+    public async Task A_silo_ends_when_its_database_is_replaced_by_one_without_the_compact_tables()
     {
         var database = await server.CreateDatabase();
         using var store = NodeStore.PostgreSql(database);
-        string[] arguments = ["--compact", .. store.Arguments, "--Bloom:Network=mainnet"];
-        await using (var silo = await ChainStorage.OpenPostgreSql(database, null, null, Compaction.Never, default))
-        {
-            await GenesisBlock.Plant(silo.Chain, ChainParameters.Mainnet, default);
-            Assert.Equal((2, "stop all silos first: some are connected to the database, from 127.0.0.1"), await Run(arguments));
-        }
-
-        Assert.Equal((0, "the database is compact"), await Run(arguments));
-        await using var storage = await store.Open();
-        Assert.Equal(ChainParameters.Mainnet.GenesisHash, (await storage.Chain.ReadTip())!.Hash);
-        Assert.Equal(
-            (2, "--compact is for PostgreSQL; this node keeps its data in SQLite, which needs no such step"), await Run("--compact"));
-    }
-
-    [Fact, Trait("Needs", "PostgreSQL")]
-    public async Task Compact_finds_a_silo_with_another_application_name_and_one_that_it_has_missed_ends()
-    {
-        var database = await server.CreateDatabase();
-        await using (var old = await ChainStorage.OpenPostgreSql(database, null, null, Compaction.Never, default))
-            await GenesisBlock.Plant(old.Chain, ChainParameters.Mainnet, default);
-        using NodeStore store = NodeStore.PostgreSql(database), named = NodeStore.PostgreSql($"{database};Application Name=other");
-        string[] compact = ["--compact", .. store.Arguments, "--Bloom:Network=mainnet"];
-        await using var silo = await NodeProcess.Start(new NodeSettings(named) { More = ["--Bloom:Cluster:SiloName=one"] });
-        Assert.Equal(
-            (2, "stop all silos first: the cluster has one at 127.0.0.1. A silo that was killed counts for 70 s"), await Run(compact));
-
-        await silo.Process.Pause();
-        await using var members = NpgsqlDataSource.Create(database);
-        await using var age = members.CreateCommand("UPDATE OrleansMembershipTable SET IAmAliveTime = now() - interval '71 s'");
-        await Eventually.True("the paused silo is overlooked", async () =>
-            await age.ExecuteNonQueryAsync() == 1 && (await Run(compact)).Code == 0);
-        await silo.Process.Continue();
+        await using var silo = await NodeProcess.Start(new NodeSettings(store));
+        await using var source = NpgsqlDataSource.Create(database);
+        await using var rename = source.CreateCommand("ALTER TABLE maker RENAME TO other");
+        await rename.ExecuteNonQueryAsync();
 
         Assert.Equal(3, await silo.Process.Exit());
-        Assert.Contains("the database was compacted", Assert.Single(silo.Process.Errors), StringComparison.Ordinal);
+        Assert.Contains("the database was replaced", Assert.Single(silo.Process.Errors), StringComparison.Ordinal);
     }
 
     [Fact, Trait("Needs", "PostgreSQL")]

@@ -71,7 +71,7 @@ public sealed class StoredOrderTests(ShopNode shop) : IDisposable
         await Assertions.Expect(phone.Page.Locator("#confirm")).ToHaveTextAsync("Pay 2 SHOP");
     }
 
-    [Fact]   // nodes before version 0.13.0 name their network only in this answer
+    [Fact]
     public async Task A_page_signs_nothing_after_its_network_was_replaced()
     {
         await shop.Pay(new Payee(_guest.Address, 20 * Coin));

@@ -282,7 +282,7 @@ public sealed class TransactionSpreadTests
 
         public Action<byte[]>? OnInventory { get; set; }
 
-        public RelayRates Agreed { get; set; } = RelayRates.BetweenSealers;
+        public RelayRates Agreed { get; set; } = RelayRates.WithWindow(PeerRank.Sealer) with { HasWindow = false };
 
         public bool Congested { get; set; }
 

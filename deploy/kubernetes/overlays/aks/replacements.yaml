@@ -9,11 +9,6 @@
       fieldPaths:
         - spec.template.spec.containers.[name=silo].image
         - spec.template.spec.initContainers.[name=migrate].image
-    - select:
-        kind: CronJob
-        name: compact
-      fieldPaths:
-        - spec.jobTemplate.spec.template.spec.containers.[name=job].image
 - source:
     kind: ConfigMap
     name: settings

@@ -39,10 +39,6 @@ public static class NetworkCommand
             CustomParser = result => NumberParser.Parse(result, 1, NetworkDefinition.MaxSealers),
         };
         var quorum = ChangeOptions.QuorumOption("[default: the smallest, more than half]");
-        var noVotes = new Option<bool>("--no-votes")
-        {
-            Description = "Lets sealers confirm blocks without votes, as nodes before 0.3.0 do. A final payment can then be undone when links fail.",
-        };
         var blockTime = new Option<TimeSpan?>("--block-time")
         {
             Description = "The mean time between two blocks, 2s to 1h. Choose at least ten times the delay between the nodes. [default: 5s]",
@@ -51,8 +47,8 @@ public static class NetworkCommand
         };
         var minBlockTime = new Option<TimeSpan?>("--min-block-time")
         {
-            Description = "Makes fast blocks: the time between two blocks while payments wait, 100ms to 1s. It cannot be changed later, "
-                + "and nodes before 0.6.0 cannot join. [default: none]",
+            Description = "Makes fast blocks: the time between two blocks while payments wait, 100ms to 1s. It cannot be changed later. "
+                + "[default: none]",
             HelpName = "TIME",
             CustomParser = result =>
                 DurationParser.ParseShort(result, NetworkDefinition.ShortestFastBlockMs, NetworkDefinition.LongestFastBlockMs),
@@ -96,16 +92,9 @@ public static class NetworkCommand
         });
         var command = new Verb("new", NewDescription, "bloom network new shop --sealers 3 --coins 1000000 --seed 203.0.113.7:8333")
         {
-            name, sealers, quorum, noVotes, keys, blockTime, minBlockTime, seeds, coins, allocate, reward, idleTime, symbol, feeRate,
+            name, sealers, quorum, keys, blockTime, minBlockTime, seeds, coins, allocate, reward, idleTime, symbol, feeRate,
             allocate.Columns.Address, allocate.Columns.Amount, allocate.Columns.Ignored,
         };
-        command.Validators.Add(result =>
-        {
-            if (result.GetResult(quorum) is not null && result.GetValue(noVotes))
-                result.AddError("--quorum and --no-votes exclude each other");
-            if (result.GetResult(minBlockTime) is not null && result.GetValue(noVotes))
-                result.AddError("--min-block-time and --no-votes exclude each other");
-        });
         var members = MemberOptions.AddToNew(command);
         command.SetAction(parsed =>
             allocate.Read(context, parsed, SymbolOf(parsed)) is not { } allocations ? ExitCode.Unusable : NewNetwork.Create(
@@ -121,7 +110,7 @@ public static class NetworkCommand
         NewSealers SealersOf(ParseResult parsed) => new(
             parsed.GetValue(sealers),
             [.. (parsed.GetValue(keys) ?? []).Select(key => Hash256.Parse(key))],
-            parsed.GetValue(noVotes) ? null : parsed.GetValue(quorum) ?? NetworkDefinition.SmallestQuorum(parsed.GetValue(sealers)));
+            parsed.GetValue(quorum) ?? NetworkDefinition.SmallestQuorum(parsed.GetValue(sealers)));
 
         string SymbolOf(ParseResult parsed) => parsed.GetValue(symbol) ?? NetworkDefinition.DefaultSymbol;
     }

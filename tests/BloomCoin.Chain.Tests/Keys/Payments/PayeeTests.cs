@@ -25,29 +25,19 @@ public sealed class PayeeTests
     {
         var payees = Enumerable.Range(0, 3000).Select(i => new Payee(Purses.Bob, Bloom / 10 + (ulong)i, $"salary {i}")).ToList();
         var purse = new Purse(Enumerable.Range(0, coins).Select(i => Purses.Coin(400 * Bloom / (ulong)coins, i)));
-        Assert.True(Payee.TryEstimate(purse, payees, PaymentFee.PerByte(1), Purses.Alice, out var fee, out var refusal), refusal?.Reason);
 
-        var (paid, transactions, whole) = (new List<string?>(), 0, (UInt128)0);
+        var (paid, transactions) = (new List<string?>(), 0);
         while (paid.Count < payees.Count)
         {
-            Assert.True(Payee.TryPay(purse, payees[paid.Count..], PaymentFee.PerByte(1), Purses.Alice, out var payment, out var count, out refusal), refusal?.Reason);
+            Assert.True(Payee.TryPay(purse, payees[paid.Count..], PaymentFee.PerByte(1), Purses.Alice, out var payment, out var count, out var refusal), refusal?.Reason);
             Assert.InRange(payment.Transaction.Bytes.Length, 1, Payment.MaxLength);
             var references = PaymentReference.ReadAll(payment.Transaction.Outputs).Where(text => text is not null).ToList();
             Assert.Equal(count, references.Count);
             paid.AddRange(references);
-            (purse, transactions, whole) = (purse.After(payment), transactions + 1, whole + payment.Fee);
+            (purse, transactions) = (purse.After(payment), transactions + 1);
         }
 
         Assert.Equal(payees.Select(payee => payee.Reference), paid);
-        Assert.Equal(fee, whole);
         Assert.InRange(transactions, 1, most);
-    }
-
-    [Fact]
-    public void Who_cannot_pay_everybody_is_told_so_before_anybody_is_paid()
-    {
-        var payees = Enumerable.Range(0, 3000).Select(_ => new Payee(Purses.Bob, Bloom)).ToList();
-        Assert.False(Payee.TryEstimate(new Purse([Purses.Coin(2800 * Bloom, 1)]), payees, PaymentFee.PerByte(1), Purses.Alice, out _, out var refusal));
-        Assert.Equal(PaymentFault.InsufficientFunds, refusal.Fault);
     }
 }

@@ -34,7 +34,7 @@ public sealed class InterruptedWriteTests(PostgreSqlServer server)
         using var search = new WriteSearch(database, twin, fault);
         await using PostgreSqlHosts faulty = new(new NpgsqlConnectionStringBuilder(search.ConnectionString)),
             sound = new(new NpgsqlConnectionStringBuilder(twin));
-        PostgreSqlChainStore store = new(faulty, PostgreSqlLayout.Compact), twinStore = new(sound, PostgreSqlLayout.Compact);
+        PostgreSqlChainStore store = new(faulty), twinStore = new(sound);
         foreach (var (name, write) in ListWrites())
         {
             if (name == History) await Task.WhenAll(Sql.Run(database, DeleteHistory), Sql.Run(twin, DeleteHistory));

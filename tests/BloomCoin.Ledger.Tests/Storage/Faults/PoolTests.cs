@@ -29,11 +29,11 @@ public sealed class PoolTests(PostgreSqlServer server)
         Assert.Null(await ReaderQueue.AsReader(() => silo.Reputation.ReadScore("192.0.2.1")));
     }
 
-    [Theory, InlineData(Compaction.IfEmpty), InlineData(Compaction.Never)]
-    public async Task Questions_that_wait_together_share_their_round_trips_and_get_the_current_answers(Compaction layout)
+    [Fact]
+    public async Task Questions_that_wait_together_share_their_round_trips_and_get_the_current_answers()
     {
         var database = await server.CreateDatabase();
-        await using var silo = await ChainStorage.OpenPostgreSql($"{database};MaxPoolSize=4", null, null, layout, CancellationToken.None);
+        await using var silo = await ChainStorage.OpenPostgreSql($"{database};MaxPoolSize=4");
         var chain = TestChain.New(60);
         Assert.True(await silo.Chain.Append(null, chain[..30]));
         await using var other = await Open(database, Lock);
@@ -69,10 +69,10 @@ public sealed class PoolTests(PostgreSqlServer server)
         static async Task<string> Print<T>(Task<T> answer, Func<T, object?> select) => $"{select(await answer)}";
     }
 
-    [Theory, InlineData(Compaction.IfEmpty), InlineData(Compaction.Never)]
-    public async Task Balances_that_are_read_together_have_every_block_that_was_stored_before_the_question(Compaction layout)
+    [Fact]
+    public async Task Balances_that_are_read_together_have_every_block_that_was_stored_before_the_question()
     {
-        await using var silo = await ChainStorage.OpenPostgreSql(await server.CreateDatabase(), null, null, layout, CancellationToken.None);
+        await using var silo = await ChainStorage.OpenPostgreSql(await server.CreateDatabase());
         var chain = TestChain.New(40);
         var owners = chain.SelectMany(block => block.Transactions).Select(one => one.Outputs[0].Address).ToList();
         var stored = 0;

@@ -28,11 +28,11 @@ public sealed class ServerSettingsTests(PostgreSqlServer server)
         Assert.Equal($"3 {used}", commits);
     }
 
-    [Theory, InlineData(Compaction.IfEmpty), InlineData(Compaction.Never)]
-    public async Task A_publication_of_all_tables_stops_no_write(Compaction layout)
+    [Fact]
+    public async Task A_publication_of_all_tables_stops_no_write()
     {
         var (database, chain) = (await server.CreateDatabase(), TestChain.New(5));
-        await using var storage = await ChainStorage.OpenPostgreSql(database, null, null, layout, CancellationToken.None);
+        await using var storage = await ChainStorage.OpenPostgreSql(database);
         await Sql.Run(database, "CREATE PUBLICATION p FOR ALL TABLES");
         await storage.Chain.Append(null, chain);
         var branch = TestChain.Extend(chain[1], 5, seed: 2);

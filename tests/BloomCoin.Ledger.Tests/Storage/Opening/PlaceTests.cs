@@ -46,19 +46,18 @@ public sealed class PlaceTests(PostgreSqlServer server) : IDisposable
     }
 
     [Fact, Trait("Needs", "PostgreSQL")]
-    public async Task A_database_keeps_its_place_through_compaction_and_for_every_login_but_a_copy_has_its_own()
+    public async Task A_database_keeps_its_place_through_a_vacuum_and_for_every_login_but_a_copy_has_its_own()
     {
         var database = await server.CreateDatabase();
-        var place = await PlaceOf(database, Compaction.Never);
+        var place = await PlaceOf(database);
         Assert.DoesNotContain("unknown", place);
-        Assert.Equal(place, await PlaceOf(database, Compaction.Now));
 
         await Execute(database, "VACUUM FULL");
         var ordinary = new NpgsqlConnectionStringBuilder(database) { Options = "-c role=pg_read_all_data" };
         await using (var hosts = new PostgreSqlHosts(ordinary))
         {
             await hosts.Start();
-            Assert.Equal(place, (await new PostgreSqlChainStore(hosts, PostgreSqlLayout.Compact).ReadState()).Place);
+            Assert.Equal(place, (await new PostgreSqlChainStore(hosts).ReadState()).Place);
         }
 
         Assert.NotEqual(place, await PlaceOf(await server.CopyDatabase(database)));
@@ -91,9 +90,9 @@ public sealed class PlaceTests(PostgreSqlServer server) : IDisposable
             File.WriteAllBytes(Path.Combine(to, Path.GetFileName(file)), File.ReadAllBytes(file));
     }
 
-    private static async Task<string?> PlaceOf(string database, Compaction compaction = Compaction.IfEmpty)
+    private static async Task<string?> PlaceOf(string database)
     {
-        await using var storage = await ChainStorage.OpenPostgreSql(database, null, null, compaction, CancellationToken.None);
+        await using var storage = await ChainStorage.OpenPostgreSql(database);
         return (await storage.Votes.ReadState()).Place;
     }
 

@@ -18,11 +18,11 @@ public sealed class CollationTests(PostgreSqlServer server)
         WHERE table_schema = 'public' AND collation_name = 'C'
         """;
 
-    [Theory, InlineData(Compaction.Never), InlineData(Compaction.IfEmpty)]
-    public async Task Every_index_orders_text_by_its_bytes(Compaction compaction)
+    [Fact]
+    public async Task Every_index_orders_text_by_its_bytes()
     {
         var database = await server.CreateDatabase();
-        await (await ChainStorage.OpenPostgreSql(database, null, null, compaction, CancellationToken.None)).DisposeAsync();
+        await (await ChainStorage.OpenPostgreSql(database)).DisposeAsync();
 
         Assert.Equal("", await Sql.Run(database, FindDependentIndexes));
     }

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 namespace BloomCoin.Grains.Chain;
 
 /// <summary>Completes the history of addresses after an upgrade, in steps that the chain's grain runs. Not thread-safe.</summary>
-internal sealed class HistoryMigration(ICoinStore coins, TimeProvider time, ILogger log)
+internal sealed class HistoryCatchUp(ICoinStore coins, TimeProvider time, ILogger log)
 {
     /// <summary>The time between two attempts to complete the history of addresses.</summary>
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
