@@ -2,8 +2,8 @@
 #   docker compose --file deploy/compose.yaml up
 #   docker compose --file deploy/compose.yaml exec gateway-1 bloom status
 # podman compose takes the same arguments.
-# It runs the devnet, on which everybody can add blocks, and its passwords are public: do not publish other ports than this one. For a network of
-# your own, see deploy/kubernetes/README.md and docs/own-network.md.
+# It runs the devnet, on which everybody can add blocks. For a network of your own,
+# see deploy/kubernetes/README.md and docs/own-network.md.
 name: bloomcoin
 
 x-silo: &silo
@@ -14,6 +14,7 @@ x-silo: &silo
       condition: service_healthy
   read_only: true
   tmpfs: [/tmp]
+  volumes: ["socket:/var/run/postgresql"]
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   restart: unless-stopped
@@ -23,9 +24,10 @@ x-silo: &silo
 x-environment: &environment
   DOTNET_ENVIRONMENT: Cluster
   Bloom__Network: devnet
-  Bloom__Storage__ConnectionString: Host=postgres;Database=bloomcoin;Username=bloomcoin;Password=bloomcoin
+  Bloom__Storage__ConnectionString: Host=/var/run/postgresql;Database=bloomcoin;Username=bloomcoin
 
 services:
+  # The database has no network, so only the containers with the volume of its socket reach it, and they need no password.
   postgres:
     image: postgres:17
     # The settings of docs/postgresql.md, with sizes for a laptop.
@@ -34,16 +36,15 @@ services:
       POSTGRES_INITDB_ARGS: --data-checksums
       POSTGRES_USER: bloomcoin
       POSTGRES_DB: bloomcoin
-      POSTGRES_PASSWORD: bloomcoin
+      POSTGRES_HOST_AUTH_METHOD: trust
     healthcheck:
       # Over TCP, because the server that prepares the database listens only on a socket.
       test: [CMD, pg_isready, --host=127.0.0.1, --username=bloomcoin]
       interval: 2s
       retries: 150   # recovery after a crash can take minutes
     restart: unless-stopped
-    volumes: ["postgres:/var/lib/postgresql/data"]
-    networks:
-      silos: {}
+    volumes: ["postgres:/var/lib/postgresql/data", "socket:/var/run/postgresql"]
+    network_mode: none
 
   # Silos find each other by their addresses, which are therefore fixed.
   compute-1:
@@ -79,7 +80,7 @@ services:
       Bloom__Cluster__SiloName: gateway-1
       Bloom__Cluster__AdvertisedAddress: 10.83.33.21
       Bloom__Http__DashboardLinkFile: /data/dashboard
-    volumes: ["link:/data"]
+    volumes: ["socket:/var/run/postgresql", "link:/data"]
     ports: ["127.0.0.1:8080:8080"]
     networks:
       silos:
@@ -121,4 +122,5 @@ networks:
 
 volumes:
   postgres:
+  socket:
   link:

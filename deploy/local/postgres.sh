@@ -30,6 +30,8 @@ require_password() {
 start_postgres() {
     local data="$folder/postgres" bin
     bin="$(binaries)"
+    # ./dev run keeps the folder data from other users, but the server's user must pass through it.
+    if [[ "$(id -u)" -eq 0 && "$folder" = "$root/data/"* ]]; then chgrp postgres "$root/data" && chmod g+x "$root/data"; fi
     if [ ! -d "$data" ]; then
         mkdir -p "$data"
         [ "$(id -u)" -ne 0 ] || chown postgres "$data"

@@ -1,12 +1,16 @@
 namespace BloomCoin.Abstractions;
 
-/// <summary>The silos of the node. A stateless worker that answers from the memory of its silo, so it needs no database. Key: 0. Only clients call it.</summary>
+/// <summary>The silos of the node. A stateless worker that answers from the memory of its silo, so it needs no database. Key: any. Only clients call it.</summary>
 [Alias("silos.v1")]
 public interface ISilosGrain : IGrainWithIntegerKey
 {
     /// <summary>Returns the active silos.</summary>
     [Alias("list"), Needs(Right.Read)]
     Task<ActiveSilo[]> List();
+
+    /// <summary>Returns the network of the silo that has received the call.</summary>
+    [Alias("network"), Needs(Right.Read)]
+    Task<SiloNetwork> GetNetwork();
 }
 
 /// <summary>An active silo.</summary>

@@ -26,13 +26,13 @@ public sealed class BloomClientOptions
     public string? ConnectionString { get; set; }
 
     /// <summary>The network that the application expects.</summary>
-    /// <remarks>The client answers nothing while a gateway belongs to another one.</remarks>
+    /// <remarks>Silos of any other network refuse its calls.</remarks>
     /// <value>The genesis hash, or at least its first 8 digits; none by default.</value>
     public string? Network { get; set; }
 
     /// <summary>
     /// One of the node's tokens. It gives its right to all calls, also to those through <c>IGrainFactory</c>. Without a token, the client
-    /// has the node's <c>Bloom:Cluster:ClientRights</c>.
+    /// has the node's <c>Bloom:Cluster:ClientRights</c>, and on a private network no right at all.
     /// </summary>
     /// <value>A token; none by default.</value>
     public string? Token { get; set; }

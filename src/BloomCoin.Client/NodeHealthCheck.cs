@@ -9,8 +9,8 @@ namespace BloomCoin.Client;
 public static class NodeHealthCheck
 {
     /// <summary>
-    /// Adds the check "bloomcoin". It is unhealthy while the node or its database does not answer within three seconds, or while a
-    /// gateway belongs to another network. It is degraded while the node is not current. Use it for readiness: a restart of the
+    /// Adds the check "bloomcoin". It is unhealthy while the node or its database does not answer within three seconds, or while it
+    /// reaches another network. It is degraded while the node is not current. Use it for readiness: a restart of the
     /// application does not help the node.
     /// </summary>
     public static IHealthChecksBuilder AddBloomCoinNode(this IHealthChecksBuilder checks, params IEnumerable<string> tags) =>

@@ -1,4 +1,5 @@
 using BloomCoin.Abstractions;
+using BloomCoin.Grains.Access;
 using BloomCoin.Grains.Hosting;
 using Orleans.Concurrency;
 using Orleans.Runtime.MembershipService.SiloMetadata;
@@ -7,7 +8,8 @@ namespace BloomCoin.Grains.Workers;
 
 /// <inheritdoc cref="ISilosGrain"/>
 [StatelessWorker(1)]   // answers from memory, so more activations would gain nothing
-internal sealed class SilosGrain(IClusterMembershipService membership, ISiloMetadataCache metadata) : Grain, ISilosGrain
+internal sealed class SilosGrain(IClusterMembershipService membership, ISiloMetadataCache metadata, ClientNetwork network)
+    : Grain, ISilosGrain
 {
     /// <summary>The zero of <see cref="SiloAddress.Generation"/>, which counts the seconds until a silo started.</summary>
     private static readonly DateTimeOffset FirstGeneration = new(2022, 1, 1, 0, 0, 0, TimeSpan.Zero);
@@ -21,4 +23,6 @@ internal sealed class SilosGrain(IClusterMembershipService membership, ISiloMeta
                Roles = metadata.RolesOf(silo.SiloAddress)?.ToString(),
            },
     ]);
+
+    public Task<SiloNetwork> GetNetwork() => Task.FromResult(network.Own);
 }

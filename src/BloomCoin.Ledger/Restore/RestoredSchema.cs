@@ -101,6 +101,10 @@ internal static class RestoredSchema
         INSERT INTO OrleansQuery (QueryKey, QueryText) SELECT * FROM unnest(@keys, @texts)
         """;
 
+    /// <summary>Deletes a certificate that came with the backup, because whoever has the backup could connect as a silo.</summary>
+    private const string ClearCertificate =
+        "DELETE FROM OrleansMembershipCertificate WHERE age(xmin) >= (SELECT min(age(xmin)) FROM restored)";
+
     /// <summary>Each restore takes a new table, because one that came with the backup could have a trigger.</summary>
     private const string NameCopy = """
         WITH RECURSIVE tried (number) AS (
@@ -111,7 +115,7 @@ internal static class RestoredSchema
     private static readonly SqlDialect Dialect = SqlDialect.PostgreSql;
 
     /// <summary>The components whose scripts make tables, in their order.</summary>
-    private static readonly string[] Components = ["chain", "orleans", "compact"];
+    private static readonly string[] Components = ["chain", "orleans", "cluster", "compact"];
 
     /// <summary>Does nothing unless the database is restored. Runs before a migration, which would fire the backup's triggers.</summary>
     /// <param name="source">The database.</param>
@@ -148,6 +152,7 @@ internal static class RestoredSchema
         await db.Execute($"SET LOCAL search_path = {schema}");
         if (own.Queries.Count > 0)
             await db.Execute(ClearOrleans, ("keys", own.Queries.Keys.ToArray()), ("texts", own.Queries.Values.ToArray()));
+        if (own.Names.Contains("orleansmembershipcertificate", StringComparer.Ordinal)) await db.Execute(ClearCertificate);
         await transaction.CommitAsync(cancellation);
     }
 

@@ -125,9 +125,12 @@ public sealed class ClusterOptions
     [Range(1, 65535), Description("1 to 65535")]
     public int ClientPort { get; init; } = 30000;
 
-    /// <summary><see href="docs/security.md#rights-of-orleans-clients">What an Orleans client may do</see> without a token.</summary>
+    /// <summary>
+    /// <see href="docs/security.md#rights-of-orleans-clients">What an Orleans client may do</see> without a token. On a private network it
+    /// may do nothing.
+    /// </summary>
     [EnumDataType(typeof(Right)), Description("read, pay or operate")]
-    public Right ClientRights { get; init; } = Right.Operate;
+    public Right ClientRights { get; init; } = Right.Pay;
 
     /// <summary>
     /// Whether the sealer approves an amendment only on an HTTP request to the loopback address of a compute silo, so that

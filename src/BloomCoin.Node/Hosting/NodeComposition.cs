@@ -3,7 +3,6 @@ using System.Runtime.InteropServices;
 using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Client.Reading;
-using BloomCoin.Client.Tls;
 using BloomCoin.Gateway;
 using BloomCoin.Grains;
 using BloomCoin.Grains.Chain;
@@ -30,7 +29,7 @@ internal sealed class NodeComposition(
     private readonly ClusterOptions _cluster = configuration.Bind<ClusterOptions>(ClusterOptions.Section);
     private readonly HttpOptions _http = configuration.Bind<HttpOptions>(HttpOptions.Section);
 
-    public WebApplication Build(int previousGeneration, TlsIdentity? tls, Action<IServiceCollection>? adjust)
+    public WebApplication Build(int previousGeneration, SiloTls tls, Action<IServiceCollection>? adjust)
     {
         var builder = CreateBuilder();
         AddSilo(builder, previousGeneration, tls);
@@ -77,7 +76,7 @@ internal sealed class NodeComposition(
         return builder;
     }
 
-    private void AddSilo(WebApplicationBuilder builder, int previousGeneration, TlsIdentity? tls)
+    private void AddSilo(WebApplicationBuilder builder, int previousGeneration, SiloTls tls)
     {
         builder.Services.Configure<GatewayOptions>(configuration.GetSection(GatewayOptions.Section));
         builder.Services.Configure<GossipOptions>(configuration.GetSection(GossipOptions.Section));

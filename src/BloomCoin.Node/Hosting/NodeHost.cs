@@ -110,7 +110,8 @@ internal sealed class NodeHost : IAsyncDisposable
 
             var check = await NodeStorage.CheckRestored(configuration, storage, parameters);
             var previous = await SiloMembership.NewestGeneration(storage.Orleans, cluster, CancellationToken.None);
-            var application = new NodeComposition(configuration, parameters, storage, check, plan, key).Build(previous, tls, adjust);
+            var application = new NodeComposition(configuration, parameters, storage, check, plan, key)
+                .Build(previous, await SiloTls.Of(tls, storage), adjust);
             await new StartupWarnings(application, configuration, parameters, plan).Report(tls, limits, storage);
             return new NodeHost(application, storage);
         }

@@ -73,7 +73,8 @@ internal static class SiloMembership
 internal sealed class JoinFailure(TimeProvider time)
 {
     public string Line { get; private set; } = "this silo and those that run on its database cannot reach each other: compare their "
-        + "Bloom:Cluster:Tls, check Bloom:Cluster:AdvertisedAddress, and open Bloom:Cluster:SiloPort in the firewall";
+        + "Bloom:Cluster:Tls and versions (docs/upgrading.md), check Bloom:Cluster:AdvertisedAddress, and open Bloom:Cluster:SiloPort in "
+        + "the firewall";
 
     /// <summary>Notes when TLS rejects a certificate that has expired, or whose CA has.</summary>
     public void Observe(TlsOptions tls)

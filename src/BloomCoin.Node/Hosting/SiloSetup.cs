@@ -1,5 +1,4 @@
 using BloomCoin.Chain;
-using BloomCoin.Client.Tls;
 using BloomCoin.Gateway;
 using BloomCoin.Grains;
 using BloomCoin.Grains.Dashboard;
@@ -22,7 +21,7 @@ internal static class SiloSetup
     private const string Provider = "database";
 
     public static void Configure(
-        ISiloBuilder silo, SiloRoles roles, ClusterOptions cluster, int previousGeneration, TlsIdentity? tls, ChainParameters parameters,
+        ISiloBuilder silo, SiloRoles roles, ClusterOptions cluster, int previousGeneration, SiloTls tls, ChainParameters parameters,
         ChainStorage storage, Hash256? sealer, IReadOnlyDictionary<string, string> shared)
     {
         silo.Configure<Orleans.Configuration.ClusterOptions>(options =>
@@ -33,7 +32,7 @@ internal static class SiloSetup
         if (cluster.SiloName is { } name) silo.Configure<SiloOptions>(options => options.SiloName = name);
         silo.ConfigureEndpoints(SiloMembership.AddressOf(cluster), cluster.SiloPort, cluster.ClientPort, listenOnAnyHostAddress: cluster.AdvertisedAddress is not null);
         var joining = new JoinFailure(TimeProvider.System);
-        if (tls is not null) UseTls(silo, tls, joining);
+        tls.Configure(silo, joining);
         SiloMembership.Configure(silo, previousGeneration, joining);
 
         silo.UseAdoNetClustering(options => (options.Invariant, options.DataSource) = (storage.OrleansInvariant, storage.Orleans));
@@ -71,16 +70,6 @@ internal static class SiloSetup
             using var services = new ServiceCollection().AddSerializer().BuildServiceProvider();
             services.GetRequiredService<TypeConverter>();
         }).Ignore();
-    }
-
-    private static void UseTls(ISiloBuilder silo, TlsIdentity tls, JoinFailure joining)
-    {
-        silo.UseTls(options =>
-        {
-            TlsPolicy.Apply(options, tls, SiloMembership.ConnectTimeout);
-            joining.Observe(options);
-        });
-        silo.Services.AddHostedService(services => ActivatorUtilities.CreateInstance<CertificateWatch>(services, tls));
     }
 
     /// <summary>Lets <see cref="DatabaseWatch"/> see Orleans' calls of the database too.</summary>

@@ -14,6 +14,7 @@ public sealed class ReleasedSurfaceTests
     [
         "Bloom:Mining:GuardEmptyStore: default `false`",   // an only sealer began a second chain, on which coins were spent again
         "bloom network new: `--no-votes`",   // without votes, a final payment can be undone
+        "Bloom:Cluster:ClientRights: default `Operate`",   // with it, a stranger could make the sealer sign
     ];
 
     private static readonly string[] Pages = ["bloom.md", "conditions.md", "configuration.md", "http.md", "telemetry.md"];

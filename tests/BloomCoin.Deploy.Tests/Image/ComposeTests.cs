@@ -42,11 +42,15 @@ public sealed class ComposeTests
     }
 
     [Fact]
-    public void The_silos_log_in_to_the_database_of_the_file()
+    public void Only_the_silos_reach_the_database_and_through_its_socket()
     {
         var login = new NpgsqlConnectionStringBuilder(Configuration(Silos["compute-1"])["Bloom:Storage:ConnectionString"]);
-        var database = File.Services[login.Host!].Environment;
-        Assert.Equal([login.Username!, login.Database!, login.Password!], [database["POSTGRES_USER"], database["POSTGRES_DB"], database["POSTGRES_PASSWORD"]]);
+        var database = File.Services["postgres"];
+        Assert.Equal((login.Username, login.Database), (database.Environment["POSTGRES_USER"], database.Environment["POSTGRES_DB"]));
+        Assert.Equal("none", database.NetworkMode);
+        Assert.Equal(
+            ["postgres", .. Silos.Keys],
+            File.Services.Where(service => service.Value.Volumes.Contains($"socket:{login.Host}")).Select(service => service.Key));
     }
 
     [Fact]
@@ -60,7 +64,7 @@ public sealed class ComposeTests
     public void The_link_to_the_dashboard_is_printed_by_a_service_without_a_log()
     {
         var (gateway, link) = (Silos["gateway-1"], File.Services["link"]);
-        var (written, read) = (gateway.Volumes.Single().Split(':'), link.Volumes.Single().Split(':'));
+        var (written, read) = (gateway.Volumes[^1].Split(':'), link.Volumes.Single().Split(':'));
         var file = Path.GetRelativePath(written[1], Configuration(gateway)["Bloom:Http:DashboardLinkFile"]!);
         Assert.Equal((written[0], "none"), (read[0], link.Logging["driver"]));
         Assert.Contains($" {read[1]}/{file} ", link.Entrypoint[^1]);

@@ -114,14 +114,14 @@ public sealed class ClientRightsTests(ClientRightsTests.Sealer sealer) : IClassF
     }
 
     [Fact]
-    public async Task By_default_a_client_may_operate_and_a_sealer_with_a_token_says_so()
+    public async Task An_operator_can_let_every_client_operate_and_a_sealer_with_a_token_says_so()
     {
         using var network = new OwnNetwork(sealers: 1);
         using var store = NodeStore.Sqlite();
         using var log = new NodeLines();
         var settings = network.Sealer(0, store) with { Services = log.AddTo };
-        await using var node = await HostedNode.Start(settings with { More = [.. settings.More, $"--Bloom:Http:Token={Operator}"] });
-        await using var client = await Bloom.Connect(node);
+        await using var node = await HostedNode.Start(settings with { More = [.. settings.More, "--Bloom:Cluster:ClientRights=operate"] });
+        await using var client = await ConnectedClient.To(node.Ports.ClientAddress);
 
         Assert.False(await client.Node.Reputation.Unban("203.0.113.7"));
         Assert.True(log.Says("[1030]"));

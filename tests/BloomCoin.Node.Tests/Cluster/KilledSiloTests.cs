@@ -38,7 +38,8 @@ public sealed class KilledSiloTests(PostgreSqlServer server)
         await using (var peer = await HostedNode.Start(new NodeSettings(ownStore, Network: "devnet", RoundsPerSecond: 100) { More = more }))
         await using (var cluster = await SiloCluster.Start(database, Settings(peer), compute: 1, gateways: 1))
         await using (var login = await ReadingLogin.Create(database))
-        await using (var connection = await ConnectedClient.With(("Bloom:Client:ConnectionString", login.ConnectionString)))
+        await using (var connection = await ConnectedClient.With(
+            ("Bloom:Client:ConnectionString", login.ConnectionString), ("Bloom:Client:Token", NodeSettings.ClientToken)))
         {
             var node = connection.Node;
             using var stop = new CancellationTokenSource();

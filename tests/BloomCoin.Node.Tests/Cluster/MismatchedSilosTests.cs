@@ -102,7 +102,7 @@ public sealed class MismatchedSilosTests(PostgreSqlServer server)
         await Eventually.True("the difference is logged", () =>
         {
             watch.Check();
-            return log.Says("[2191] The silos differ in Bloom:Cluster:ClientRights (Operate at a; Read at b);");
+            return log.Says("[2191] The silos differ in Bloom:Cluster:ClientRights (Pay at a; Read at b);");
         });
         watch.Check();
         Assert.Empty(conditions.Active);

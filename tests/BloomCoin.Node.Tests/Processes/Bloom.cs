@@ -80,10 +80,12 @@ internal static class Bloom
 
     private static string[] At(string? address, string[] arguments) => address is null ? arguments : ["--node", address, .. arguments];
 
-    /// <summary>Connects a client application to one or several silos of a node.</summary>
-    public static Task<ConnectedClient> Connect(params TestNode[] silos) => ConnectedClient.To(silos.Select(silo => silo.Ports.ClientAddress));
+    /// <summary>Connects a client application with all rights to one or several silos of a node.</summary>
+    public static Task<ConnectedClient> Connect(params TestNode[] silos) => ConnectedClient.With(
+        ("Bloom:Client:Gateways", string.Join(',', silos.Select(silo => silo.Ports.ClientAddress))),
+        ("Bloom:Client:Token", NodeSettings.ClientToken));
 
-    /// <summary>Gives the blocks of a .blocks file to a node through a client application, which works with old versions of the node too.</summary>
+    /// <summary>Gives the blocks of a .blocks file to a node through a client application.</summary>
     public static async Task Import(IBloomClient client, byte[] file)
     {
         var batch = new BlockBatchBuilder();

@@ -96,6 +96,9 @@ internal sealed class NodeProcess : TestNode
 /// <param name="RoundsPerSecond">The speed of its miner; null to disable mining.</param>
 internal sealed record NodeSettings(NodeStore Store, string Network = "mainnet", string? Connect = null, int? RoundsPerSecond = null)
 {
+    /// <summary>The token with which the Orleans clients of tests operate. As a named one, it leaves local programs their rights.</summary>
+    public const string ClientToken = "a token for Orleans clients";
+
     private const string Current = "BloomCoin.Node";
 
     /// <summary>The program to run; the current version by default.</summary>
@@ -133,6 +136,8 @@ internal sealed record NodeSettings(NodeStore Store, string Network = "mainnet",
         "--Bloom:Gateway:BandwidthLimit=0",   // no limit, because tests transfer whole chains; other tests cover the limit
         RoundsPerSecond is { } pace ? $"--Bloom:Mining:RoundsPerSecond={pace}" : "--Bloom:Mining:Enabled=false",
         .. NamesSlowParts || Program != Current ? Array.Empty<string>() : ["--Bloom:SlowAfterMs=0"],
+        .. Program != Current ? Array.Empty<string>()
+            : [$"--Bloom:Http:Tokens:tests:Token={ClientToken}", "--Bloom:Http:Tokens:tests:Rights=operate"],
         .. More,
         .. Store.Arguments,
         .. Connect is null ? Array.Empty<string>() : [$"--Bloom:Gateway:Connect:0={Connect}"],

@@ -23,7 +23,10 @@ internal sealed class GrainClient : IAsyncDisposable
     {
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
         builder.Services.AddBloomCoinClient(new ConfigurationBuilder()
-            .AddInMemoryCollection([new("Bloom:Client:Gateways:0", node.Ports.ClientAddress)]).Build());
+            .AddInMemoryCollection(
+            [
+                new("Bloom:Client:Gateways:0", node.Ports.ClientAddress), new("Bloom:Client:Token", NodeSettings.ClientToken),
+            ]).Build());
         var host = builder.Build();
         await host.StartAsync();
         return new GrainClient(host);

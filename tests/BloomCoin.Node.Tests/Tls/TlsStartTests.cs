@@ -39,8 +39,8 @@ public sealed class TlsStartTests
     {
         using var store = NodeStore.Sqlite();
         var settings = new NodeSettings(store) { More = [$"--Bloom:Cluster:AdvertisedAddress={IPAddress.Loopback}"] };
-        await using var node = await NodeProcess.LaunchUntil(settings, "do not use TLS");
-        var line = await node.Process.Line("do not use TLS");
-        Assert.Contains($"warn: BloomCoin.Node[1005] The silo port {node.Ports.Silo} and the client port {node.Ports.Client} ", line, StringComparison.Ordinal);
+        await using var node = await NodeProcess.LaunchUntil(settings, "has no TLS");
+        var line = await node.Process.Line("has no TLS");
+        Assert.Matches($@"warn: BloomCoin.Node\[1005\] .* the client port {node.Ports.Client} has no TLS", line);
     }
 }

@@ -1,4 +1,4 @@
-# Lets Orleans clients without a token only read. In an existing cluster, first give Bloom__Client__Token to those that pay or operate.
+# Lets Orleans clients without a token only read. In an existing cluster, first give Bloom__Client__Token to those that pay.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:
