@@ -1,3 +1,4 @@
+using System.Net;
 using BloomCoin.Chain;
 
 namespace BloomCoin.Abstractions;
@@ -51,6 +52,14 @@ public sealed record GatewayReport(
     /// <summary>The sealers to which it is connected.</summary>
     [Id(6)]
     internal Hash256[]? Sealers { get; init; }
+
+    /// <summary>The addresses to which it has outbound connections. At most 256 are used.</summary>
+    [Id(7)]
+    internal IPEndPoint[]? Outbound { get; init; }
+
+    /// <summary>Whether it has a peer that is no stranger.</summary>
+    [Id(8)]
+    internal bool HasContact { get; init; }
 }
 
 /// <summary>The number of connections of one network.</summary>
@@ -98,4 +107,12 @@ public sealed record ClusterView(
     /// <summary>The copies of a payment that the receiver sends to each sealer. Null from an older directory.</summary>
     [Id(11)]
     internal IReadOnlyDictionary<Hash256, int>? PaymentCopies { get; init; }
+
+    /// <summary>The addresses to which the other gateways have outbound connections. The receiver's search for peers skips them.</summary>
+    [Id(12)]
+    internal IPEndPoint[]? OtherOutbound { get; init; }
+
+    /// <summary>Whether another gateway has a peer that is no stranger.</summary>
+    [Id(13)]
+    internal bool OthersHaveContact { get; init; }
 }

@@ -60,7 +60,7 @@ public sealed class GatewayOptions
 
     /// <summary>
     /// Where the node gets its first addresses of other nodes, in addition to the seeds in the network's definition. A host name stands for
-    /// all its addresses, and the default port is 8333. A node that has had no peer for 5 s dials the seeds again.
+    /// all its addresses, and the default port is 8333. A node that has had no peer but strangers for 5 s dials the seeds again.
     /// </summary>
     [Seed, Description(SeedAttribute.Accepted)]
     public IReadOnlyList<string> Seeds { get; init; } = [];

@@ -13,7 +13,7 @@ namespace BloomCoin.Gateway;
 
 /// <summary>Reports what this gateway learns from its peers and an operator must know.</summary>
 internal sealed class PeerConditions(
-    GatewayContext context, SessionRegistry sessions, Admission admission, BlockFeature blocks, FinalityFeature votes,
+    GatewayContext context, SessionRegistry sessions, BlockFeature blocks, FinalityFeature votes,
     ConfiguredPeers configured, OutboundPeers outbound, BanView bans, SiloConditions conditions)
 {
     /// <summary>The time for which a peer may be missing. A restart takes less, and a configured peer is dialled every 15 s.</summary>
@@ -32,7 +32,7 @@ internal sealed class PeerConditions(
     private static readonly ConditionKind[] Waits =
         [ConditionKind.TooFewSealers, ConditionKind.FinalityStalled, ConditionKind.SealerNotVoting, ConditionKind.SealerWaits];
 
-    /// <summary>The timestamp since which the cluster has had no peer.</summary>
+    /// <summary>The timestamp since which the cluster has had no peer but strangers.</summary>
     private long _alone = context.Time.GetTimestamp();
 
     private readonly long _started = context.Time.GetTimestamp();
@@ -57,7 +57,7 @@ internal sealed class PeerConditions(
     /// <summary>Updates the conditions. Called once a second.</summary>
     public void Beat()
     {
-        if (admission.Others > 0 || sessions.AllEstablished.Any()) _alone = context.Time.GetTimestamp();
+        if (sessions.HasContact || context.Cluster.HasContact) _alone = context.Time.GetTimestamp();
         (var wasDialling, _isDialling) = (_isDialling, GetReach().IsDialling);
         if (_isDialling != wasDialling) sessions.SignalChange();
         conditions.ReportFromPeers(ConditionKind.ClockDiffers, DescribeClock());

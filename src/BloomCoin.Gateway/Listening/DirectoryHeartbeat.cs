@@ -13,7 +13,8 @@ namespace BloomCoin.Gateway.Listening;
 /// </summary>
 /// <remarks>While the directory cannot be reached, the last answer stays valid, and this gateway limits its own connections.</remarks>
 internal sealed class DirectoryHeartbeat(
-    GatewayContext context, Admission admission, PeerShedding shedding, TransactionRelay transactions, IOptions<GatewayOptions> options)
+    GatewayContext context, SessionRegistry sessions, Admission admission, PeerShedding shedding, TransactionRelay transactions,
+    IOptions<GatewayOptions> options)
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
 
@@ -103,6 +104,8 @@ internal sealed class DirectoryHeartbeat(
             {
                 Trusted = options.Value.Trusted,
                 Sealers = _sealers,
+                Outbound = [.. sessions.KnownEstablished.Where(session => session.Outbound).Select(session => session.Connection.Remote)],
+                HasContact = sessions.HasContact,
             }));
         }
         catch (Exception exception)

@@ -110,10 +110,18 @@ internal sealed class OutboundDials(
     }
 
     /// <summary>
-    /// Creates a query that excludes taken and skipped addresses and, for a connection to keep, the networks that already have one.
+    /// Creates a query that excludes taken and skipped addresses, those of other gateways and, for a connection to keep, the networks that
+    /// already have one.
     /// </summary>
-    public AddressQuery Query(bool isKept) =>
-        new(1, isKept ? [.. TakenGroups()] : [], [.. ListTaken(), .. _skipped.Waiting.Select(address => address.ToEndPoint())], isKept);
+    public AddressQuery Query(bool isKept)
+    {
+        var elsewhere = context.Cluster.Outbound;
+        IPEndPoint[] excluded = [.. ListTaken(), .. elsewhere, .. _skipped.Waiting.Select(address => address.ToEndPoint())];
+        return new(1, isKept ? [.. TakenGroups()] : [], excluded, isKept)
+        {
+            OtherGroups = [.. elsewhere.Select(address => NetworkGroup.Of(NetworkAddress.From(address)))],
+        };
+    }
 
     /// <summary>Returns the connected, configured and recently dialled addresses.</summary>
     public IPEndPoint[] ListTaken()

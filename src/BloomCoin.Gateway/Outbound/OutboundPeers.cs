@@ -35,7 +35,6 @@ internal sealed partial class OutboundPeers
 
     private readonly GatewayContext _context;
     private readonly SessionRegistry _sessions;
-    private readonly Admission _admission;
     private readonly AddressRelay _addresses;
     private readonly OutboundSettings _settings;
     private readonly OutboundPolicy _policy;
@@ -48,7 +47,7 @@ internal sealed partial class OutboundPeers
 
     private Queue<IPEndPoint>? _anchors;
 
-    /// <summary>The timestamp since which the node has had no peer but strangers at this gateway; null while it has one.</summary>
+    /// <summary>The timestamp since which the node has had no peer but strangers; null while it has one.</summary>
     private long? _alone;
 
     /// <summary>Ends the wait for the next beat.</summary>
@@ -61,7 +60,7 @@ internal sealed partial class OutboundPeers
         GatewayContext context, SessionRegistry sessions, SessionHost host, Admission admission, BanView bans, AddressRelay addresses,
         IOptions<GatewayOptions> options, ChainParameters chain, OutboundSettings settings)
     {
-        (_context, _sessions, _admission, _addresses, _settings) = (context, sessions, admission, addresses, settings);
+        (_context, _sessions, _addresses, _settings) = (context, sessions, addresses, settings);
         Seeds = new Seeds(() => [.. options.Value.Seeds.Union(chain.Definition?.Seeds ?? []).Select(SeedAttribute.Parse)], context, addresses, Dns.GetHostAddressesAsync);
         _policy = new OutboundPolicy(options.Value.MaxPeers, settings.Pace ?? OutboundPace.For(chain.BlockTime), context.Time, context.Random);
         _pool = new ConnectionPool(options.Value.MaxPeers == 0 ? 0 : options.Value.PoolSize);
@@ -122,8 +121,7 @@ internal sealed partial class OutboundPeers
     private async Task Beat(CancellationToken stopping)
     {
         _policy.OnTip(_context.Tip.Height);
-        var hasPeer = _admission.Others > 0 || _sessions.KnownEstablished.Any(session => session.Rank.IsChosen());
-        _alone = hasPeer ? null : _alone ?? _context.Time.GetTimestamp();
+        _alone = _sessions.HasContact || _context.Cluster.HasContact ? null : _alone ?? _context.Time.GetTimestamp();
         await _dials.Beat();
         for (var steps = 0; steps < MaxStepsPerBeat; steps++)
         {
@@ -153,7 +151,7 @@ internal sealed partial class OutboundPeers
     /// <returns>False if there is no address to dial.</returns>
     private async Task<bool> DialOneMore(CancellationToken stopping)
     {
-        _anchors ??= new Queue<IPEndPoint>(await _addresses.Book.SelectAnchors(MaxAnchors));
+        _anchors ??= new Queue<IPEndPoint>(await SelectAnchors());
         while (_anchors.TryDequeue(out var anchor))
         {
             if (_dials.Begin(anchor, OutboundKind.Chosen, stopping)) return true;
@@ -169,6 +167,16 @@ internal sealed partial class OutboundPeers
         }
         while (await Seeds.AskWhenNeeded(_settings.SeedsEvery, stopping));
         return false;
+    }
+
+    /// <summary>Returns the latest anchors to which no other gateway is connected.</summary>
+    private async Task<IPEndPoint[]> SelectAnchors()
+    {
+        var elsewhere = _context.Cluster.Outbound.Select(NetworkAddress.From).ToHashSet();
+        var selected = await _addresses.Book.SelectAnchors(Math.Min(MaxAnchors + elsewhere.Count, AddressQuery.MaxCount));
+        IPEndPoint[] anchors = [.. selected.Where(anchor => !elsewhere.Contains(NetworkAddress.From(anchor))).Take(MaxAnchors)];
+        foreach (var unused in selected.Except(anchors)) await _addresses.Book.Left(unused);
+        return anchors;
     }
 
     /// <summary>Dials one seed at a time while the node has no peers. A book full of dead addresses would rarely select a seed.</summary>

@@ -17,12 +17,20 @@ internal sealed class ClusterMembers
     private Guid _activation;
     private long _sequence;
     private int _gateways;
+    private volatile IPEndPoint[] _outbound = [];
+    private volatile bool _hasContact;
 
     /// <summary>The number of gateways, this one included; 0 before the directory has answered.</summary>
     public int Gateways => Volatile.Read(ref _gateways);
 
     /// <summary>The nonce that all gateways send, from the newest view; 0 if that view names none.</summary>
     public ulong Nonce { get; private set; }
+
+    /// <summary>The addresses to which the other gateways have outbound connections.</summary>
+    public IReadOnlyList<IPEndPoint> Outbound => _outbound;
+
+    /// <summary>Whether another gateway has a peer that is no stranger.</summary>
+    public bool HasContact => _hasContact;
 
     /// <summary>Addresses that lead to this cluster and must not be dialled.</summary>
     public OwnAddresses Addresses { get; } = new();
@@ -45,7 +53,7 @@ internal sealed class ClusterMembers
             _nonces = view.IsSettled ? view.Nonces.ToFrozenSet() : _nonces.Union(view.Nonces).ToFrozenSet();
             Addresses.Learn(view.Addresses, andKeep: !view.IsSettled);
             if (!view.IsSettled && view.Gateways < _gateways) return false;
-            _gateways = view.Gateways;
+            (_gateways, _outbound, _hasContact) = (view.Gateways, view.OtherOutbound ?? [], view.OthersHaveContact);
             return true;
         }
     }

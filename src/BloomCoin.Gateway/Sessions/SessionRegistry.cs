@@ -45,6 +45,9 @@ internal sealed class SessionRegistry
         .ThenBy(session => session.EstablishedAt)
         .DistinctBy(session => session.Node, StringComparer.Ordinal);
 
+    /// <summary>Whether this gateway is in contact with the network. Strangers do not count, because anybody can connect.</summary>
+    public bool HasContact => KnownEstablished.Any(session => session.Rank.IsChosen());
+
     private int Count
     {
         get

@@ -17,6 +17,9 @@ internal sealed class LiveGateways(Func<SiloAddress, bool> isDead, TimeProvider 
     // Memory: 5 KB. Tests: LiveGatewaysTests.
     public const int MaxNetworks = 256;
 
+    /// <summary>The most outbound connections that are used from one report. Another gateway may dial further ones a second time.</summary>
+    public const int MaxOutbound = 256;
+
     /// <summary>The most addresses that are used from one report.</summary>
     public const int MaxAddresses = 4;
 
@@ -40,7 +43,7 @@ internal sealed class LiveGateways(Func<SiloAddress, bool> isDead, TimeProvider 
 
     /// <summary>
     /// Stores a report, and removes gateways that are dead or have stopped reporting. Returns true if a gateway has joined or left, or has a new
-    /// nonce, new addresses or other sealers.
+    /// nonce, new addresses, or other sealers or outbound connections.
     /// </summary>
     public bool Take(GatewayReport report)
     {
@@ -48,12 +51,14 @@ internal sealed class LiveGateways(Func<SiloAddress, bool> isDead, TimeProvider 
         {
             Addresses = [.. report.Addresses.Take(MaxAddresses)],
             Networks = [.. report.Networks.OrderByDescending(network => network.Connections).Take(MaxNetworks)],
+            Outbound = [.. (report.Outbound ?? []).Take(MaxOutbound)],
         };
         // A new gateway can be the first to report to a new directory. The older nonce of the others is in far more connections.
         if (_node == 0 || (hasDatedNonces && !_members.IsSettled && report.Nonce >> 32 < _node >> 32)) _node = report.Nonce;
         var isNews = _members.Find(report.Gateway) is not { } known
             || known.Nonce != kept.Nonce || !known.Addresses.SequenceEqual(kept.Addresses, StringComparer.Ordinal)
-            || !(known.Sealers ?? []).SequenceEqual(kept.Sealers ?? []);
+            || !(known.Sealers ?? []).SequenceEqual(kept.Sealers ?? [])
+            || known.HasContact != kept.HasContact || !known.Outbound!.SequenceEqual(kept.Outbound);
         return _members.Record(report.Gateway, kept) || isNews;
     }
 
@@ -82,6 +87,8 @@ internal sealed class LiveGateways(Func<SiloAddress, bool> isDead, TimeProvider 
             isAnswer && _members.Find(reader) is { } own ? [.. Excess(own, others)] : [])
         {
             Node = _node,
+            OtherOutbound = [.. others.SelectMany(other => other.Outbound!)],
+            OthersHaveContact = others.Exists(other => other.HasContact),
             FewestConnections = Reports.Min(report => (int?)report.Connections),
             PaymentCopies = PaymentCopies.Divide(others.Select(other => (other.Sealers ?? [], other.Gateway.CompareTo(reader) < 0))),
         };

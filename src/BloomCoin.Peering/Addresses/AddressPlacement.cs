@@ -207,32 +207,28 @@ public sealed class KnownAddress(NetworkAddress address, UInt128 source, bool is
         Math.Pow(AfterFailure, Math.Min(Failures, MaxCountedFailures)) * (now - LastTry < (long)RecentTry.TotalSeconds ? RecentlyTried : 1);
 }
 
-/// <summary>Addresses that a gateway of the cluster dials or is connected to, so that no other gateway dials them.</summary>
+/// <summary>Addresses that a gateway of the cluster is about to dial, so that no other gateway dials them at the same time.</summary>
 /// <remarks>
-/// Reservations expire, because a gateway may die without releasing them. Their number is bounded by the cluster's outbound connections.
+/// A reservation has no owner, so it must be short. The directory of gateways knows the open connections, and forgets them with their
+/// gateway.
 /// </remarks>
 public sealed class AddressReservations(TimeProvider time)
 {
-    /// <summary>The time for an attempt. Connecting and the handshake may take 10 s each.</summary>
-    public static readonly TimeSpan ForDialling = TimeSpan.FromMinutes(1);
+    /// <summary>How long a reservation lasts: as long as a dial.</summary>
+    public static readonly TimeSpan Duration = TimeSpan.FromSeconds(10);
 
-    /// <summary>
-    /// The time for an open connection. Gateways report their connections every five minutes, which renews the reservation.
-    /// </summary>
-    public static readonly TimeSpan ForHolding = TimeSpan.FromMinutes(12);
-
-    private readonly Dictionary<NetworkAddress, (long Since, TimeSpan For)> _reserved = [];
+    private readonly Dictionary<NetworkAddress, long> _reserved = [];
 
     public bool Contains(NetworkAddress address) =>
-        _reserved.TryGetValue(address, out var reservation) && time.GetElapsedTime(reservation.Since) < reservation.For;
+        _reserved.TryGetValue(address, out var since) && time.GetElapsedTime(since) < Duration;
 
     /// <summary>Returns the networks of all reserved addresses.</summary>
     public IReadOnlySet<ulong> Groups() => _reserved.Keys.Where(Contains).Select(NetworkGroup.Of).ToHashSet();
 
-    public void Reserve(NetworkAddress address, TimeSpan duration)
+    public void Reserve(NetworkAddress address)
     {
-        foreach (var (other, _) in _reserved.Where(one => !Contains(one.Key)).ToList()) _reserved.Remove(other);
-        _reserved[address] = (time.GetTimestamp(), duration);
+        foreach (var expired in _reserved.Keys.Where(other => !Contains(other)).ToList()) _reserved.Remove(expired);
+        _reserved[address] = time.GetTimestamp();
     }
 
     public void Release(NetworkAddress address) => _reserved.Remove(address);

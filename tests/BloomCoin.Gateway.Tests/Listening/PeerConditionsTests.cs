@@ -154,7 +154,7 @@ public sealed class PeerConditionsTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Seeds_are_reported_while_the_node_has_no_peer()
+    public async Task Seeds_are_reported_while_the_node_has_no_peer_but_strangers()
     {
         var port = ReservedPorts.TakeEndPoint();
         _gateway.Book.Choose = query => _gateway.Book.Heard.IsEmpty || query.Excluded.Length > 0 ? [] : [IPEndPoint.Parse(port)];
@@ -164,6 +164,9 @@ public sealed class PeerConditionsTests : IAsyncDisposable
         conditions.Beat();
         Assert.Equal($"seed {port} cannot be reached for 2 minutes: connection refused", TextOf(ConditionKind.PeerUnreachable));
         await Connect("127.9.0.1", lead: 0);
+        conditions.Beat();
+        Assert.NotNull(TextOf(ConditionKind.PeerUnreachable));
+        await Connect("127.1.0.1", lead: 0);
         conditions.Beat();
         Assert.Empty(_conditions.Active);
     }
@@ -213,8 +216,7 @@ public sealed class PeerConditionsTests : IAsyncDisposable
             _gateway.Context, _gateway.Sessions, host, _gateway.Admission, _gateway.Bans, _gateway.Addresses, settings, ChainParameters.Devnet, new OutboundSettings());
         if (options is not null) _dialling = Task.WhenAll(_configured.Run(_stopping.Token), _outbound.Run(_stopping.Token));
         return new PeerConditions(
-            _gateway.Context, _gateway.Sessions, _gateway.Admission, _gateway.Blocks, _gateway.Votes, _configured, _outbound, _gateway.Bans,
-            _conditions);
+            _gateway.Context, _gateway.Sessions, _gateway.Blocks, _gateway.Votes, _configured, _outbound, _gateway.Bans, _conditions);
     }
 
     private string? TextOf(ConditionKind kind) => _conditions.Active.SingleOrDefault(condition => condition.Kind == kind)?.Text;

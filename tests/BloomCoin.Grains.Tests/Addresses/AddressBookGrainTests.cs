@@ -104,12 +104,12 @@ public sealed class AddressBookGrainTests
         Assert.Empty(await cluster.Book.Select(Any));
 
         await cluster.Book.Good(address, 1, isHeld: true);
-        cluster.Time.Advance(TimeSpan.FromMinutes(2));
         Assert.Empty(await cluster.Book.SelectAnchors(2));
         await cluster.Book.Left(address);
         Assert.Equal([address], await cluster.Book.SelectAnchors(2));
         Assert.Empty(await cluster.Book.Select(Any));
-        cluster.Time.Advance(TimeSpan.FromMinutes(2));   // the gateway that reserved the address has died
+        await cluster.Book.Good(address, 1, isHeld: true);
+        cluster.Time.Advance(AddressReservations.Duration);   // the gateway that reserved the address has died
         Assert.Equal([address], await cluster.Book.Select(Any));
     }
 
@@ -119,11 +119,12 @@ public sealed class AddressBookGrainTests
         await using var cluster = await Start();
         await Add(cluster, "9.9.9.9", "8.1.1.1:8333");
         await cluster.Book.Select(Any with { IsToKeep = true });
-        await cluster.Book.Good(IPEndPoint.Parse("8.1.1.1:8333"), 1, isHeld: true);
+        var connected = Peering.Admission.NetworkGroup.Of(IPAddress.Parse("8.3.9.9"), Peering.TrustedNetworks.None);
+        var query = new AddressQuery(10, [], [], IsToKeep: true) { OtherGroups = [connected] };
 
-        await Add(cluster, "9.9.9.9", "8.1.2.2:8333", "8.1.3.3:8333", "8.2.1.1:8333");
-        Assert.Equal([IPEndPoint.Parse("8.2.1.1:8333")], await cluster.Book.Select(new AddressQuery(10, [], [], IsToKeep: true)));
-        Assert.Equal(2, (await cluster.Book.Select(new AddressQuery(10, [], [], IsToKeep: true))).Length);
+        await Add(cluster, "9.9.9.9", "8.1.2.2:8333", "8.3.3.3:8333", "8.2.1.1:8333");
+        Assert.Equal([IPEndPoint.Parse("8.2.1.1:8333")], await cluster.Book.Select(query));
+        Assert.Equal(2, (await cluster.Book.Select(query)).Length);
     }
 
     [Fact]

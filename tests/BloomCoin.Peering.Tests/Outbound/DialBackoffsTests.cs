@@ -39,14 +39,13 @@ public sealed class DialBackoffsTests
     public void A_reserved_address_is_free_again_when_it_is_released_or_its_time_is_over()
     {
         var reserved = new AddressReservations(_time);
-        reserved.Reserve(Book.Numbered(1), AddressReservations.ForDialling);
-        reserved.Reserve(Book.Numbered(2), AddressReservations.ForHolding);
-        reserved.Reserve(Book.Numbered(3), AddressReservations.ForHolding);
+        reserved.Reserve(Book.Numbered(1));
+        _time.Advance(AddressReservations.Duration / 2);
+        reserved.Reserve(Book.Numbered(2));
+        reserved.Reserve(Book.Numbered(3));
         reserved.Release(Book.Numbered(3));
         Assert.Equal([true, true, false], Enumerable.Range(1, 3).Select(index => reserved.Contains(Book.Numbered(index))));
-        _time.Advance(AddressReservations.ForDialling);
+        _time.Advance(AddressReservations.Duration / 2);
         Assert.Equal([false, true, false], Enumerable.Range(1, 3).Select(index => reserved.Contains(Book.Numbered(index))));
-        _time.Advance(AddressReservations.ForHolding);
-        Assert.False(reserved.Contains(Book.Numbered(2)));
     }
 }
