@@ -109,6 +109,28 @@ public sealed class PeerGrainTests(SharedCluster shared) : IClassFixture<SharedC
         Assert.True(state.LastSeen - state.FirstSeen >= TimeSpan.FromMinutes(5), $"{state.FirstSeen} to {state.LastSeen}");
     }
 
+    [Fact]   // each gateway dials a configured peer, and repeats its report every five minutes
+    public async Task Two_lasting_connections_count_as_two_and_are_stored()
+    {
+        var (first, grain) = await Connected("peer:twice");
+        var (second, _) = await Connected("peer:twice");
+        _cluster.Time.Advance(TimeSpan.FromMinutes(5));
+        await ReportBoth();
+        await Forget(grain);
+        Assert.Equal(2, (await grain.GetRecord()).Connections);
+
+        await ReportBoth();
+        await grain.Disconnected(second.Connection, "RemoteClosed: it left");
+        var state = await grain.GetRecord();
+        Assert.Equal((2, first.Connection), (state.Connections, state.Connection?.Connection));
+
+        async Task ReportBoth()
+        {
+            await grain.Connected(Report(first, outbound: true));
+            await grain.Connected(Report(second, outbound: true));
+        }
+    }
+
     [Fact]
     public async Task After_a_write_whose_answer_was_lost_the_next_one_succeeds()
     {
