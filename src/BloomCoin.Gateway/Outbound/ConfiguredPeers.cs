@@ -22,7 +22,7 @@ internal sealed class ManualConnections(GatewayContext context, SessionHost host
         Socket socket;
         try
         {
-            socket = await Dialer.Dial(new DnsEndPoint(name, port), context.Time, CancellationToken.None);
+            socket = await Dialer.Dial(await Dns.GetHostAddressesAsync(name), port, context.Time, CancellationToken.None);
         }
         catch (Exception exception) when (exception is SocketException or ArgumentException)
         {
@@ -168,6 +168,9 @@ internal sealed class OutboundConnector(DnsEndPoint target, SessionRegistry sess
     {
         var addresses = await Dns.GetHostAddressesAsync(target.Host, stopping);
         var others = Array.FindAll(addresses, address => !context.Cluster.Addresses.Contains(new IPEndPoint(address, target.Port)));
+
+        // An address can accept connections and still lead to no node, so after a failure any address may come first.
+        if (_missing is not null) context.Random.Shuffle(others);
         return others.Length == 0 ? null : await Dialer.Dial(others, target.Port, context.Time, stopping);
     }
 }
