@@ -31,8 +31,9 @@ internal static partial class GatewayLog
     [LoggerMessage(3002, LogLevel.Information, "{Peer}: {Direction} connection established, {UserAgent}, claims height {Height}")]
     public static partial void Established(this ILogger log, string peer, string direction, string userAgent, uint height);
 
-    [LoggerMessage(3003, LogLevel.Information, "{Peer}: {Direction} connection ended, {Reason}: {Detail}")]
-    public static partial void Disconnected(this ILogger log, string peer, string direction, DisconnectReason reason, string detail);
+    [LoggerMessage(EventId = 3003, Message = "{Peer}: {Direction} connection ended, {Reason}: {Detail}")]
+    public static partial void Disconnected(
+        this ILogger log, LogLevel level, string peer, string direction, DisconnectReason reason, string detail);
 
     [LoggerMessage(3004, LogLevel.Debug, "{Remote}: connection refused, {Refusal}")]
     public static partial void Refused(this ILogger log, EndPoint remote, AdmissionRefusal refusal);
@@ -147,7 +148,7 @@ internal static partial class GatewayLog
     [LoggerMessage(3008, LogLevel.Debug, "{Host}:{Port}: not connecting again because the gateway stops")]
     public static partial void DiallingEnded(this ILogger log, string host, int port);
 
-    [LoggerMessage(3072, LogLevel.Information, "{Host}:{Port}: not connecting again, because it is this node itself or another gateway of its cluster")]
+    [LoggerMessage(3072, LogLevel.Information, "{Host}:{Port}: it has led to this node itself or another gateway of its cluster")]
     public static partial void DialsItself(this ILogger log, string host, int port);
 
     [LoggerMessage(3060, LogLevel.Debug, "{Address}: connecting failed, {Reason}")]

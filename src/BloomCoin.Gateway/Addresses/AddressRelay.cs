@@ -225,8 +225,7 @@ internal sealed class Seeds(
 
     /// <summary>The seeds that are not known to be this node itself.</summary>
     public IEnumerable<DnsEndPoint> Others => seeds().Where(seed =>
-        _missing.GetValueOrDefault(seed)?.Cause.Reason != DisconnectReason.SelfConnection
-        && !(_found.TryGetValue(seed, out var found) && found.Any(address => context.Cluster.Addresses.Contains(address.ToEndPoint()))));
+        !(_found.TryGetValue(seed, out var found) && found.Any(address => context.Cluster.Addresses.Contains(address.ToEndPoint()))));
 
     /// <summary>Resolves the seeds if the address book is nearly empty and the last time was at least <paramref name="every"/> ago.</summary>
     /// <returns>True if they were resolved.</returns>
@@ -242,15 +241,16 @@ internal sealed class Seeds(
     }
 
     /// <summary>Returns the addresses of the seeds in random order, for a node without peers. Resolves the seeds when due.</summary>
+    /// <remarks>Includes the seeds that have led to this node itself, because a balancer can lead to another node the next time.</remarks>
     public async Task<NetworkAddress[]> Resolve(CancellationToken stopping)
     {
         if (_askedAlone is not { } asked || context.Time.GetElapsedTime(asked) >= EveryWhileAlone)
         {
             _askedAlone = context.Time.GetTimestamp();
-            foreach (var seed in Others) await Ask(seed, stopping);
+            foreach (var seed in seeds()) await Ask(seed, stopping);
         }
 
-        NetworkAddress[] found = [.. Others.SelectMany(seed => _found.GetValueOrDefault(seed, []))];
+        NetworkAddress[] found = [.. seeds().SelectMany(seed => _found.GetValueOrDefault(seed, []))];
         context.Random.Shuffle(found);
         return found;
     }

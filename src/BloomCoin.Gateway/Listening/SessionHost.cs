@@ -5,6 +5,7 @@ using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Sessions;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
+using Microsoft.Extensions.Logging;
 
 namespace BloomCoin.Gateway.Listening;
 
@@ -68,7 +69,8 @@ internal sealed class SessionHost(GatewayContext context, SessionRegistry sessio
         {
             var cause = ExplainSilence(session, await session.Run(dialsTls));
             context.Metrics.Disconnected(cause.Reason, slot.Outbound);
-            context.Log.Disconnected(session.Key, SessionMetrics.DirectionOf(slot.Outbound), cause.Reason, cause.Detail);
+            var level = cause.Reason == DisconnectReason.SelfConnection ? LogLevel.Debug : LogLevel.Information;   // it is repeated
+            context.Log.Disconnected(level, session.Key, SessionMetrics.DirectionOf(slot.Outbound), cause.Reason, cause.Detail);
             if (cause.Fault is { } fault) context.Log.SessionFailed(fault);
             var wantsTls = cause.Reason == DisconnectReason.Reconnecting && session.WantsTls;
             if (session.EstablishedAt is not { } established)

@@ -72,22 +72,30 @@ internal sealed class ConfiguredPeers(GatewayContext context, SessionRegistry se
 /// <summary>Maintains the connection to one configured peer: dials it, runs the session, waits, and dials again.</summary>
 internal sealed class OutboundConnector(DnsEndPoint target, SessionRegistry sessions, SessionHost host, GatewayContext context)
 {
+    /// <summary>For this long after the target has led to this node itself, its other addresses are preferred.</summary>
+    private static readonly TimeSpan AvoidOwn = TimeSpan.FromSeconds(20);
+
     private readonly OncePerMinute _logFailure = new(context.Time);
     private volatile MissingPeer? _missing;
     private volatile RedialPolicy? _policy;
     private volatile PeerSession? _session;
     private volatile bool _isOwn;
+    private bool _hasLedElsewhere;
+    private long? _metItself;
+
+    /// <summary>The addresses to which the target last resolved.</summary>
+    private IPEndPoint[] _addresses = [];
 
     public DnsEndPoint Target => target;
 
     /// <summary>The established session; null while there is none.</summary>
     public PeerSession? Session => _session;
 
-    /// <summary>Whether the target has turned out to be this node itself.</summary>
+    /// <summary>Whether the target has only ever led to this node itself. It is still dialled, because it may be a balancer.</summary>
     public bool IsOwn => _isOwn;
 
     /// <summary>Why the peer is not connected; null while it is, and before the first attempt has failed.</summary>
-    public MissingPeer? Missing => _missing;
+    public MissingPeer? Missing => _isOwn ? null : _missing;
 
     /// <inheritdoc cref="RedialPolicy.WasTried"/>
     public bool WasTried => _policy?.WasTried == true;
@@ -102,14 +110,7 @@ internal sealed class OutboundConnector(DnsEndPoint target, SessionRegistry sess
             while (true)
             {
                 var redefined = context.Network.Redefined;
-                if (await DialAndHold(stopping) is not { } wait)
-                {
-                    _isOwn = true;
-                    NoteReached(session: null);
-                    context.Log.DialsItself(target.Host, target.Port);
-                    return;
-                }
-
+                var wait = await DialAndHold(stopping);
                 context.Log.DialAgain(target.Host, target.Port, wait);
                 await redefined.WaitAsync(wait, context.Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 stopping.ThrowIfCancellationRequested();
@@ -122,14 +123,15 @@ internal sealed class OutboundConnector(DnsEndPoint target, SessionRegistry sess
         }
     }
 
-    /// <returns>The pause before the next attempt; null if the target is this node itself.</returns>
-    private async Task<TimeSpan?> DialAndHold(CancellationToken stopping)
+    /// <returns>The pause before the next attempt.</returns>
+    private async Task<TimeSpan> DialAndHold(CancellationToken stopping)
     {
         var begun = context.Time.GetTimestamp();
         try
         {
-            if (await Dial(stopping) is not { } socket) return null;
+            if (await Dial(stopping) is not { } socket) return NoteOwn(begun);
             var held = await host.HoldOutbound(socket, onEstablished: NoteReached, stopping: stopping);
+            if (held.Reason == DisconnectReason.SelfConnection) return NoteOwn(begun);
             Miss(held.Established is null ? begun : context.Time.GetTimestamp(), held.Cause);
 
             // A proxy in front of a node that is down accepts the connection, and closes it without a word.
@@ -153,9 +155,27 @@ internal sealed class OutboundConnector(DnsEndPoint target, SessionRegistry sess
         return _policy!.EndAttempt(TimeSpan.Zero);
     }
 
-    private void NoteReached(PeerSession? session)
+    /// <summary>Handles an attempt that has led to this node itself, and returns the pause before the next one.</summary>
+    private TimeSpan NoteOwn(long begun)
     {
-        (_missing, _session) = (null, session);
+        _metItself = context.Time.GetTimestamp();
+        if (_hasLedElsewhere || !Array.TrueForAll(_addresses, context.Cluster.Addresses.Contains))
+        {
+            Miss(begun, _missing?.Cause ?? new CloseCause(DisconnectReason.SelfConnection, "it leads to this node itself"));
+        }
+        else if (!_isOwn)
+        {
+            context.Log.DialsItself(target.Host, target.Port);
+            (_isOwn, _missing) = (true, null);
+            sessions.SignalChange();   // a sealer that has just started waits for this news
+        }
+
+        return _policy!.EndAttempt(TimeSpan.Zero);
+    }
+
+    private void NoteReached(PeerSession session)
+    {
+        (_missing, _session, _hasLedElsewhere, _isOwn) = (null, session, true, false);
         _policy!.NoteReached();
         sessions.SignalChange();   // a sealer that has just started waits for this news
     }
@@ -163,14 +183,18 @@ internal sealed class OutboundConnector(DnsEndPoint target, SessionRegistry sess
     private void Miss(long since, CloseCause cause) =>
         (_missing, _session) = (new MissingPeer(target, _missing?.Since ?? since, cause), null);
 
-    /// <summary>Connects to the first address of the target that answers; returns null if all of them are this node's own.</summary>
+    /// <summary>Connects to the first address of the target that answers; returns null if this node's gateways report all of them.</summary>
     private async Task<Socket?> Dial(CancellationToken stopping)
     {
-        var addresses = await Dns.GetHostAddressesAsync(target.Host, stopping);
-        var others = Array.FindAll(addresses, address => !context.Cluster.Addresses.Contains(new IPEndPoint(address, target.Port)));
+        var own = context.Cluster.Addresses;
+        _addresses = Array.ConvertAll(await Dns.GetHostAddressesAsync(target.Host, stopping), address => new IPEndPoint(address, target.Port));
+        var open = Array.FindAll(_addresses, address => !own.IsReported(address));
+        var others = Array.FindAll(open, address => !own.Contains(address));
+        if (others.Length > 0) _isOwn = false;
+        if (others.Length > 0 && _metItself is { } met && context.Time.GetElapsedTime(met) < AvoidOwn) open = others;
 
         // An address can accept connections and still lead to no node, so after a failure any address may come first.
-        if (_missing is not null) context.Random.Shuffle(others);
-        return others.Length == 0 ? null : await Dialer.Dial(others, target.Port, context.Time, stopping);
+        if (_missing is not null) context.Random.Shuffle(open);
+        return open.Length == 0 ? null : await Dialer.Dial(open.Select(address => address.Address), target.Port, context.Time, stopping);
     }
 }

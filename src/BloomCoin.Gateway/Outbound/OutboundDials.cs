@@ -176,7 +176,7 @@ internal sealed class OutboundDials(
     /// </summary>
     private bool MayDial(IPEndPoint address) =>
         !IsBanned(PeerAddress.AccountOf(address.Address))
-        && !context.Cluster.Addresses.Contains(address)
+        && !context.Cluster.Addresses.IsReported(address)
         && admission.MayDial(address.Address)
         && (context.Trusted.Contains(address.Address)
             || !sessions.AllEstablished.Any(session => !session.Rank.IsTrusted()
@@ -204,7 +204,7 @@ internal sealed class OutboundDials(
             var socket = await Dialer.Dial(dial.EndPoint, context.Time, stopping);
             held = await host.HoldOutbound(
                 socket, dial.Kind == OutboundKind.Feeler, session => Begun(dial, session, stopping), stopping: stopping);
-            if (held.Established is null) seeds.Failed(dial.EndPoint, held.Cause);
+            if (held.Established is null && held.Reason != DisconnectReason.SelfConnection) seeds.Failed(dial.EndPoint, held.Cause);
         }
         catch (SocketException exception)
         {

@@ -32,7 +32,7 @@ internal sealed class ClusterMembers
     /// <summary>Whether another gateway has a peer that is no stranger.</summary>
     public bool HasContact => _hasContact;
 
-    /// <summary>Addresses that lead to this cluster and must not be dialled.</summary>
+    /// <summary>Addresses that lead to this cluster.</summary>
     public OwnAddresses Addresses { get; } = new();
 
     /// <summary>Returns whether a gateway of the cluster sends this nonce in its VERSION (spec/wire-protocol 3.4).</summary>
@@ -64,8 +64,8 @@ internal sealed class ClusterMembers
 /// dialled.
 /// </summary>
 /// <remarks>
-/// The last 1024 dialled addresses are kept. An answer marks only the address that was dialled, so an attacker who copies a nonce merely prevents
-/// its own address from being dialled.
+/// The last 1024 dialled addresses are kept. A balancer, a floating address or an attacker who copies a nonce can lead to this cluster
+/// once and to another node the next time, so such an answer holds only until the next one.
 /// </remarks>
 internal sealed class OwnAddresses
 {
@@ -74,20 +74,38 @@ internal sealed class OwnAddresses
     public const int MaxMet = 1024;
 
     private readonly Lock _lock = new();
-    private readonly RecentSet<IPEndPoint> _met = new(MaxMet);
+    private readonly RecentMap<IPEndPoint, bool> _met = new(MaxMet);
     private FrozenSet<IPEndPoint> _told = FrozenSet<IPEndPoint>.Empty;
 
+    /// <summary>Returns whether a gateway reports an address, or the last answer there came from this cluster.</summary>
     public bool Contains(IPEndPoint address)
     {
         var plain = Plain(address);
-        lock (_lock) return _told.Contains(plain) || _met.Contains(plain);
+        lock (_lock) return _told.Contains(plain) || (_met.TryGetValue(plain, out var isOwn) && isOwn);
+    }
+
+    /// <summary>Returns whether a gateway reports an address. Only such an address is never dialled.</summary>
+    public bool IsReported(IPEndPoint address)
+    {
+        var plain = Plain(address);
+        lock (_lock) return _told.Contains(plain);
     }
 
     /// <summary>Adds an address whose connection ended at this cluster.</summary>
     public void Meet(IPEndPoint address)
     {
         var plain = Plain(address);
-        lock (_lock) _met.Add(plain);
+        lock (_lock) _met.Set(plain, true);
+    }
+
+    /// <summary>Records that another node has answered at an address.</summary>
+    public void MeetOther(IPEndPoint address)
+    {
+        var plain = Plain(address);
+        lock (_lock)
+        {
+            if (_met.ContainsKey(plain)) _met.Set(plain, false);
+        }
     }
 
     /// <summary>Sets the addresses that the cluster's gateways report.</summary>

@@ -36,6 +36,9 @@ public sealed class AddressTable
     /// <summary>The most addresses that wait for a test of the address in their place, as in Bitcoin Core.</summary>
     public const int MaxTests = 10;
 
+    /// <summary>How long an address counts as this node's own. Another node can take it over.</summary>
+    public static readonly TimeSpan OwnFor = TimeSpan.FromMinutes(10);
+
     /// <summary>A test that has not taken place after this time is cancelled.</summary>
     public static readonly TimeSpan TestWindow = TimeSpan.FromMinutes(40);
 
@@ -62,8 +65,7 @@ public sealed class AddressTable
     /// <summary>
     /// The last addresses that turned out to be this node's own. A remote peer can make the node dial itself under many addresses.
     /// </summary>
-    private readonly RecentSet<NetworkAddress> _own = new(limit: 64);
-
+    private readonly RecentMap<NetworkAddress, long> _own = new(limit: 64);
 
     /// <summary>Tried addresses that must be tested, with the address that waits for their place.</summary>
     private readonly Dictionary<NetworkAddress, (NetworkAddress Waiting, long Since)> _tests = [];
@@ -98,7 +100,7 @@ public sealed class AddressTable
     /// <returns>True if the address was added; false if it was known already or not accepted.</returns>
     public bool Add(AddressEntry entry, UInt128 source)
     {
-        if (!Routability.IsUsable(entry.Address, _allowPrivate) || _own.Contains(entry.Address)) return false;
+        if (!Routability.IsUsable(entry.Address, _allowPrivate) || IsOwn(entry.Address)) return false;
         var seen = CorrectLastSeen(entry.LastSeen, isAboutItself: source == entry.Address.Address);
         if (_known.TryGetValue(entry.Address, out var known))
         {
@@ -111,10 +113,10 @@ public sealed class AddressTable
         return PutAmongNew(added);
     }
 
-    /// <summary>Removes an address that turned out to be this node's own and does not accept it again.</summary>
+    /// <summary>Removes an address that turned out to be this node's own and does not accept it for <see cref="OwnFor"/>.</summary>
     public void MarkOwn(NetworkAddress address)
     {
-        _own.Add(address);
+        _own.Set(address, _time.GetTimestamp());
         if (_known.TryGetValue(address, out var known)) Remove(known);
     }
 
@@ -159,6 +161,8 @@ public sealed class AddressTable
     public void ReturnChanges(IEnumerable<NetworkAddress> addresses) => _changed.UnionWith(addresses);
 
     private long Now => _time.GetUtcNow().ToUnixTimeSeconds();
+
+    private bool IsOwn(NetworkAddress address) => _own.TryGetValue(address, out var since) && _time.GetElapsedTime(since) < OwnFor;
 
     /// <summary>
     /// Corrects an announced "last seen": replaces impossible times and subtracts 2 h if the node was announced by another one.
@@ -282,7 +286,7 @@ public sealed class AddressTable
     /// <param name="isHeld">Whether the connection is kept; false for a short test.</param>
     public void Good(NetworkAddress address, NodeServices services, bool isHeld)
     {
-        if (!Routability.IsUsable(address, _allowPrivate) || _own.Contains(address)) return;
+        if (!Routability.IsUsable(address, _allowPrivate) || IsOwn(address)) return;
         var now = Now;
         _lastSuccess = now;
         var known = Find(address) ?? new KnownAddress(address, address.Address) { LastTry = now };

@@ -1,4 +1,6 @@
+using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering;
+using BloomCoin.Peering.Protocol;
 using BloomCoin.Testing.Peers;
 using BloomCoin.Testing.Processes;
 
@@ -9,7 +11,7 @@ namespace BloomCoin.Gateway.Tests.Cluster;
 public sealed class SelfConnectionTests
 {
     [Fact]
-    public async Task A_connection_between_two_gateways_of_one_cluster_is_closed_by_both_and_not_dialled_again()
+    public async Task A_connection_between_two_gateways_of_one_cluster_is_closed_by_both_without_a_penalty()
     {
         var first = ReservedPorts.TakeEndPoint();
         await using var cluster = await GatewayCluster.Start(
@@ -20,12 +22,36 @@ public sealed class SelfConnectionTests
         await cluster.Time.RunUntil("the gateway has detected that it dialled itself", () => cluster.Events.HasDialledItself);
         await Eventually.True("both sides have closed the connection", () => cluster.Events.Ends.Count >= 2);
         Assert.All(cluster.Events.Ends, end => Assert.Equal(DisconnectReason.SelfConnection, end.Reason));
-        Assert.Equal(["inbound", "outbound"], cluster.Events.Ends.Select(end => end.Direction).Order(StringComparer.Ordinal));
+        Assert.Equal(["inbound", "outbound"], cluster.Events.Ends.Select(end => end.Direction).Distinct().Order(StringComparer.Ordinal));
         Assert.True(cluster.Gateways[1].Members.Addresses.Contains(cluster.Gateways[0].EndPoint));
         await honest.ExpectAnswer();   // the gateway has completed its handshake too
         Assert.Single(cluster.Gateways.SelectMany(gateway => gateway.Sessions.AllEstablished));   // the honest one
         foreach (var (peer, _, _) in cluster.Events.Ends)
             Assert.All((await cluster.Grains.GetGrain<Abstractions.IPeerGrain>(peer).GetState()).Events, count => Assert.Equal(0, count));
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_balancer_that_has_led_to_the_node_itself_is_dialled_again(bool isSeed)
+    {
+        using var balancer = new ScriptedListener();
+        await using var node = await GatewayCluster.Start(new GatewayOptions
+        {
+            Trusted = "",
+            Listen = "127.0.0.1:0",
+            AllowPrivateAddresses = true,
+            Seeds = isSeed ? [balancer.EndPoint] : [],
+            Connect = isSeed ? [] : [balancer.EndPoint],
+        });
+        for (var attempt = 0; attempt < 2; attempt++)
+        {
+            using var itself = await node.Time.RunUntil(balancer.Accept());
+            await itself.Expect(MessageType.Version);
+            await itself.Send(Wire.Version(nonce: node.Gateways[0].Nonce));
+            await itself.ExpectClose();
+        }
+
+        using var other = await node.Time.RunUntil(balancer.AcceptAndEstablish());
+        Assert.False(node.Gateways[0].Members.Addresses.Contains(EndpointAttribute.Parse(balancer.EndPoint)));
     }
 
     [Fact]   // spec/wire-protocol 3.4: a nonce may be that of any gateway of the cluster

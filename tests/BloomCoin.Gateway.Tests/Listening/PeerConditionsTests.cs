@@ -179,7 +179,8 @@ public sealed class PeerConditionsTests : IAsyncDisposable
         await Eventually.True("the seed is resolved", () => !_gateway.Book.Heard.IsEmpty);
         await _stopping.CancelAsync();
         await _dialling;
-        _outbound.Seeds.Failed(IPEndPoint.Parse(port), new CloseCause(DisconnectReason.SelfConnection, "this node itself"));
+        _outbound.Seeds.Failed(IPEndPoint.Parse(port), new CloseCause(DisconnectReason.RemoteClosed, "the balancer starts"));
+        _gateway.Context.Cluster.Addresses.Meet(IPEndPoint.Parse(port));
         _gateway.Time.Advance(TimeSpan.FromMinutes(2));
         conditions.Beat();
         Assert.Empty(_conditions.Active);

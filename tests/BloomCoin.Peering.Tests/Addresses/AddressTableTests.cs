@@ -48,6 +48,9 @@ public sealed class AddressTableTests
         Assert.False(_book.Add(own));
         _book.Good(own);
         Assert.Equal(0, _book.Table.Count);
+
+        _book.Time.Advance(AddressTable.OwnFor);
+        Assert.True(_book.Add(own));
     }
 
     [Fact]
