@@ -36,7 +36,7 @@ internal sealed class Admission(GatewayContext context, IOptions<GatewayOptions>
 
     private readonly Lock _lock = new();
     private readonly PendingHandshakes _pending = new();
-    private readonly NetworkShares _shares = new();
+    private readonly NetworkShares _shares = new(context.Network.Definition is null ? 0 : NetworkShares.GuaranteedWhenSealed);
     private readonly List<ConnectionSlot> _inbound = [];
 
     /// <summary>Pending handshakes without a place. A further one displaces the oldest, so silent ones cannot block the lobby.</summary>

@@ -12,7 +12,7 @@ internal sealed class GatewayDirectoryGrain(
     : Grain, IGatewayDirectoryGrain
 {
     private readonly LiveGateways _live =
-        new(silo => silos.GetApproximateSiloStatus(silo) == SiloStatus.Dead, time, hasDatedNonces: network.Definition is not null);
+        new(silo => silos.GetApproximateSiloStatus(silo) == SiloStatus.Dead, time, isSealed: network.Definition is not null);
 
     private readonly ConnectionCounts _counts = new(silo => silos.TryGetSiloName(silo, out var name) ? name : silo.ToString(), time);
 

@@ -10,8 +10,8 @@ namespace BloomCoin.Grains.Peers;
 /// <remarks>The size is bounded by the number of silos, with at most 256 networks for each.</remarks>
 /// <param name="isDead">Returns whether a silo is known to be dead.</param>
 /// <param name="time">The clock.</param>
-/// <param name="hasDatedNonces">Whether nonces begin with the time of a start, as on sealed networks. Other nonces are all random.</param>
-internal sealed class LiveGateways(Func<SiloAddress, bool> isDead, TimeProvider time, bool hasDatedNonces)
+/// <param name="isSealed">Whether the network is sealed. Its nonces begin with the time of a start, while mainnet's are all random.</param>
+internal sealed class LiveGateways(Func<SiloAddress, bool> isDead, TimeProvider time, bool isSealed)
 {
     /// <summary>The most networks that are used from one report.</summary>
     // Memory: 5 KB. Tests: LiveGatewaysTests.
@@ -54,7 +54,7 @@ internal sealed class LiveGateways(Func<SiloAddress, bool> isDead, TimeProvider 
             Outbound = [.. (report.Outbound ?? []).Take(MaxOutbound)],
         };
         // A new gateway can be the first to report to a new directory. The older nonce of the others is in far more connections.
-        if (_node == 0 || (hasDatedNonces && !_members.IsSettled && report.Nonce >> 32 < _node >> 32)) _node = report.Nonce;
+        if (_node == 0 || (isSealed && !_members.IsSettled && report.Nonce >> 32 < _node >> 32)) _node = report.Nonce;
         var isNews = _members.Find(report.Gateway) is not { } known
             || known.Nonce != kept.Nonce || !known.Addresses.SequenceEqual(kept.Addresses, StringComparer.Ordinal)
             || !(known.Sealers ?? []).SequenceEqual(kept.Sealers ?? [])
@@ -98,13 +98,14 @@ internal sealed class LiveGateways(Func<SiloAddress, bool> isDead, TimeProvider 
     /// Returns the connections that a gateway must close: those of networks that exceed their share, unless another gateway has more connections
     /// of the network and closes them instead.
     /// </summary>
-    private static IEnumerable<NetworkCount> Excess(GatewayReport own, List<GatewayReport> others)
+    private IEnumerable<NetworkCount> Excess(GatewayReport own, List<GatewayReport> others)
     {
         var total = own.Connections + others.Sum(report => report.Connections);
+        var guaranteed = isSealed ? NetworkShares.GuaranteedWhenSealed : 0;
         foreach (var (network, connections) in own.Networks)
         {
             var elsewhere = others.ConvertAll(report => (report.Gateway, Count: CountOf(report, network)));
-            var excess = NetworkShares.Excess(connections + elsewhere.Sum(other => other.Count), total);
+            var excess = NetworkShares.Excess(connections + elsewhere.Sum(other => other.Count), total, guaranteed);
             if (excess == 0 || elsewhere.Exists(other => IsBefore(other, (own.Gateway, connections)))) continue;
             yield return new NetworkCount(network, Math.Min(excess, MaxDropped));
         }

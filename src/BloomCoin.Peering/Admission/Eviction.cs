@@ -157,10 +157,16 @@ public readonly record struct EvictionCandidate(long Number, ulong Network, Time
 /// <remarks>
 /// The counts of this gateway are exact; those of the other gateways are as they last reported. Trusted connections
 /// (<see cref="NetworkGroup.None"/>) count towards the total, but are not limited. Peers from fewer than four networks cannot satisfy the
-/// rule, so a node has at most seven connections until peers from other networks arrive. Not thread-safe.
+/// rule, so a node of mainnet has at most seven connections until peers from other networks arrive. Not thread-safe.
 /// </remarks>
-public sealed class NetworkShares
+/// <param name="guaranteed">The connections that each network may have whatever its share.</param>
+public sealed class NetworkShares(int guaranteed = 0)
 {
+    /// <summary>
+    /// The guaranteed connections except on mainnet: about a quarter of a gateway's default places. All nodes may be in one data centre.
+    /// </summary>
+    public const int GuaranteedWhenSealed = 32;
+
     /// <summary>The number of connections from which the limit applies.</summary>
     public const int LeastConnections = 8;
 
@@ -192,13 +198,14 @@ public sealed class NetworkShares
     /// </summary>
     /// <param name="count">The number of the network's connections.</param>
     /// <param name="total">The number of all connections.</param>
-    public static int Excess(int count, int total)
+    /// <param name="guaranteed">The connections that each network may have whatever its share.</param>
+    public static int Excess(int count, int total, int guaranteed = 0)
     {
-        if (IsWithin(count, total)) return 0;
+        if (count <= guaranteed || IsWithin(count, total)) return 0;
 
         // Closing k connections reduces both numbers: (count - k) / (total - k) = 1 / 4.
         var over = (((long)count * Divisor) - total + Divisor - 2) / (Divisor - 1);
-        return (int)Math.Min(over, total - LeastConnections + 1);
+        return (int)Math.Min(over, Math.Min(total - LeastConnections + 1, count - guaranteed));
     }
 
     /// <summary>Counts a new connection, inbound or outbound.</summary>
@@ -217,7 +224,8 @@ public sealed class NetworkShares
     {
         if (network == NetworkGroup.None) return true;
         var total = _own.Total + Others + (takesPlace ? 0 : 1);
-        return IsWithin(_own[network] + _others.GetValueOrDefault(network) + 1, total);
+        var count = _own[network] + _others.GetValueOrDefault(network) + 1;
+        return count <= guaranteed || IsWithin(count, total);
     }
 
     private static bool IsWithin(int count, int total) => total < LeastConnections || (long)count * Divisor <= total;

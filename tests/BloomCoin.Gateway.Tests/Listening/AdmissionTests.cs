@@ -123,6 +123,14 @@ public sealed class AdmissionTests : IAsyncLifetime
         Assert.Equal(7, Enumerable.Range(1, 100).Count(host => Admit(admission, $"127.0.0.{host}") is not null));
     }
 
+    [Fact]   // spec/wire-protocol 6.5: all nodes may be in one data centre
+    public void On_a_sealed_network_one_network_gets_32_connections()
+    {
+        using var gateway = new SessionContext(Chain.ChainParameters.Devnet);
+        for (var host = 1; host <= 100; host++) gateway.Admission.Admit(Remote($"10.0.0.{host}"))?.Establish();
+        Assert.Equal(32, gateway.Admission.Connections);
+    }
+
     [Fact]   // otherwise each new connection of a flood would cost a scan of all connections
     public void With_very_many_connections_the_peer_to_evict_comes_from_a_sample()
     {

@@ -13,9 +13,9 @@ public sealed class LiveGatewaysTests
 
     private readonly FakeTimeProvider _time = new();
     private readonly HashSet<SiloAddress> _dead = [];
-    private readonly LiveGateways _live;
+    private LiveGateways _live;
 
-    public LiveGatewaysTests() => _live = new LiveGateways(_dead.Contains, _time, hasDatedNonces: true);
+    public LiveGatewaysTests() => _live = new LiveGateways(_dead.Contains, _time, isSealed: false);
 
     [Fact]   // spec/wire-protocol 3.4: a gateway must recognise the nonces of all others
     public void Each_gateway_is_told_the_nonces_and_addresses_of_all()
@@ -103,6 +103,17 @@ public sealed class LiveGatewaysTests
         Assert.Single(View(1).Drop.Concat(View(2).Drop));
     }
 
+    [Fact]
+    public void On_a_sealed_network_32_connections_of_one_network_are_left_alone()
+    {
+        _live = new LiveGateways(_dead.Contains, _time, isSealed: true);
+        _live.Take(Report(1, connections: 20, (Crowd, 20)));
+        _live.Take(Report(2, connections: 12, (Crowd, 12)));
+        Assert.Empty(View(1).Drop);
+        _live.Take(Report(2, connections: 14, (Crowd, 14)));
+        Assert.Equal([new NetworkCount(Crowd, 2)], View(1).Drop);
+    }
+
     [Fact]   // a new activation may not have received all reports yet
     public void It_is_settled_when_every_gateway_has_had_time_to_report()
     {
@@ -127,6 +138,7 @@ public sealed class LiveGatewaysTests
     [Fact]   // peers would take two nonces with one node ID for two nodes
     public void A_new_directory_keeps_the_nonce_of_the_running_gateways_although_a_new_one_reports_first()
     {
+        _live = new LiveGateways(_dead.Contains, _time, isSealed: true);
         _live.Take(Report(1) with { Nonce = 9UL << 32 });
         _live.Take(Report(2) with { Nonce = 5UL << 32 });
         _time.Advance(TimeSpan.FromMinutes(1));
@@ -137,7 +149,7 @@ public sealed class LiveGatewaysTests
     [Fact]
     public void A_lower_random_nonce_does_not_replace_the_nonce_of_the_running_gateways()
     {
-        var live = new LiveGateways(_dead.Contains, _time, hasDatedNonces: false);
+        var live = new LiveGateways(_dead.Contains, _time, isSealed: false);
         live.Take(Report(1) with { Nonce = 9UL << 32 });
         live.Take(Report(2) with { Nonce = 5UL << 32 });
         Assert.Equal(9UL << 32, live.ViewFor(Silo(2), isAnswer: true).Node);
