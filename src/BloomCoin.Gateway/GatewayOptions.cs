@@ -11,6 +11,9 @@ public sealed class GatewayOptions
 {
     public const string Section = "Bloom:Gateway";
 
+    /// <summary>The default of <see cref="MaxPeers"/> except on mainnet: enough to connect all nodes of a small network.</summary>
+    public const int MaxPeersWhenSealed = 24;
+
     /// <summary>The address and port to which peers connect. Port 0 selects a free port.</summary>
     [Endpoint, Description("an address and port, such as 0.0.0.0:8333 or [::]:8333")]
     public string Listen { get; init; } = "127.0.0.1:8333";
@@ -45,11 +48,12 @@ public sealed class GatewayOptions
     public bool? AllowPrivateAddresses { get; init; }
 
     /// <summary>
-    /// The number of peers that the node finds and connects to by itself, in addition to <c>Connect</c>. 0 disables the search.
+    /// The number of peers that each gateway finds and connects to by itself, in addition to <c>Connect</c>. 0 disables the search.
     /// A sealer does not count the other sealers, and so connects to all that it finds.
     /// </summary>
+    /// <value>By default <c>8</c> on mainnet, <c>24</c> on other networks.</value>
     [Range(0, 100_000), Description("0 to 100000 connections")]
-    public int MaxPeers { get; init; } = 8;
+    public int? MaxPeers { get; init; }
 
     /// <summary>
     /// The most connections that the node opens in addition while its peers limit a sync, one a second. The node closes the least recently
@@ -90,6 +94,9 @@ public sealed class GatewayOptions
     /// </summary>
     [Networks, Description("IP addresses and networks, separated by commas, such as 127.0.0.0/8,::1; empty for none")]
     public string Trusted { get; init; } = TrustedNetworks.LoopbackText;
+
+    /// <summary>Returns the number of peers to find, or the default of a network.</summary>
+    public int MaxPeersOn(ChainParameters network) => MaxPeers ?? (network.Definition is null ? 8 : MaxPeersWhenSealed);
 
     /// <summary>Returns the bandwidth limit, or the default of a network.</summary>
     public long BandwidthOn(ChainParameters network) => BandwidthLimit ?? (network.Definition is null ? 1_000_000 : 20_000_000);

@@ -63,7 +63,8 @@ public enum DisconnectReason
     ExchangeOver,
 
     /// <summary>
-    /// The node tried one more peer because its tip was stale, and this peer's last block announcement was the oldest. No penalty.
+    /// The node tried one more peer because its tip was stale, and this peer's last block announcement was the oldest. Or a
+    /// peer of another network has taken the place of this spare one. No penalty.
     /// </summary>
     ExtraOutbound,
 

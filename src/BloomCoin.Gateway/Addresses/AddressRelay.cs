@@ -23,6 +23,9 @@ internal sealed class AddressRelay(GatewayContext context, SessionRegistry sessi
     /// <summary>The number of peers that an address is passed on to.</summary>
     private const int Fanout = 2;
 
+    /// <summary>The number of peers that are asked again at a time.</summary>
+    private const int AskedAgain = 3;
+
     /// <summary>The age up to which an address is passed on.</summary>
     private static readonly TimeSpan Fresh = TimeSpan.FromMinutes(10);
 
@@ -55,6 +58,18 @@ internal sealed class AddressRelay(GatewayContext context, SessionRegistry sessi
         peer.Send(default(GetAddrMessage));
     }
 
+    /// <summary>Repeats GET_ADDR to some outbound peers, because an announcement does not reach every node.</summary>
+    public void AskAgain()
+    {
+        PeerSession[] peers = [.. sessions.KnownEstablished.Where(session => session.Outbound && Peers.Find(session) is not null)];
+        context.Random.Shuffle(peers);
+        foreach (var peer in peers.Take(AskedAgain))
+        {
+            Peers[peer].RequestAgain();
+            peer.Send(default(GetAddrMessage));
+        }
+    }
+
     public void OnEnded(PeerSession peer, CloseCause cause)
     {
         if (peer.Outbound && cause.Reason == DisconnectReason.SelfConnection) _ = MarkOwn(peer.Connection.Remote);
@@ -79,17 +94,18 @@ internal sealed class AddressRelay(GatewayContext context, SessionRegistry sessi
         var peer = Peers[session];
         var addresses = message.Addresses;
         if (!peer.IsRequested && !session.Limits.Admits(MessageType.Addr)) return;
-        var taken = peer.Intake.Take(addresses.Count);
+        var taken = peer.Take(addresses.Count);
         if (taken < addresses.Count) context.Log.AddressesDropped(session.Key, addresses.Count - taken);
         if (taken == 0) return;
         var isAnswer = peer.EndRequest();
         _ = Add(session, Choose(addresses, taken), mayBeRelayed: !isAnswer && addresses.Count <= MaxCount);
     }
 
-    /// <summary>Answers an inbound peer's first GET_ADDR. Repeated or outbound requests would reveal this node's connections.</summary>
+    /// <summary>Answers an inbound peer's GET_ADDR. Frequent or outbound requests would reveal this node's connections.</summary>
     private void OnGetAddr(PeerSession session)
     {
-        if (!session.Outbound && Peers[session].TryAnswer()) session.Answers.Add(new AddressesAnswer(session, Book));
+        if (session.Outbound || !Peers[session].TryAnswer(mayRepeat: context.Network.Definition is not null)) return;
+        session.Answers.Add(new AddressesAnswer(session, Book));
     }
 
     /// <summary>
@@ -147,10 +163,12 @@ internal sealed class AddressRelay(GatewayContext context, SessionRegistry sessi
 /// <summary>The state of the address exchange with one peer. Used by the peer's receive loop, except where noted.</summary>
 internal sealed class PeerAddresses(TimeProvider time)
 {
-    private bool _isAnswered;
+    /// <summary>The shortest time between two answers on one connection. Peers ask every 30 s.</summary>
+    public static readonly TimeSpan AnswerEvery = TimeSpan.FromSeconds(20);
 
-    /// <summary>Limits the addresses that the peer may deliver.</summary>
-    public AddressIntake Intake { get; } = new(time);
+    private readonly AddressIntake _intake = new(time);
+    private long? _answered;
+    private bool _isRequestedAgain;
 
     /// <summary>True while our GET_ADDR waits for its ADDR.</summary>
     public bool IsRequested { get; private set; }
@@ -161,8 +179,18 @@ internal sealed class PeerAddresses(TimeProvider time)
     /// <summary>Records that a GET_ADDR was sent, and admits one full answer.</summary>
     public void Request()
     {
-        Intake.Asked();
+        _intake.Asked();
         IsRequested = true;
+    }
+
+    /// <summary>Records that a GET_ADDR was repeated. Called by the search for outbound peers.</summary>
+    public void RequestAgain() => Volatile.Write(ref _isRequestedAgain, true);
+
+    /// <inheritdoc cref="AddressIntake.Take"/>
+    public int Take(int count)
+    {
+        if (Interlocked.Exchange(ref _isRequestedAgain, false)) _intake.AskedAgain();
+        return _intake.Take(count);
     }
 
     /// <summary>Ends the pending request. Returns false if there is none.</summary>
@@ -174,16 +202,16 @@ internal sealed class PeerAddresses(TimeProvider time)
         return wasRequested;
     }
 
-    /// <summary>Returns true for the peer's first GET_ADDR only.</summary>
-    public bool TryAnswer()
+    /// <summary>Returns true for the peer's first GET_ADDR, and for a later one if it may be repeated and is not too early.</summary>
+    public bool TryAnswer(bool mayRepeat)
     {
-        var isFirst = !_isAnswered;
-        _isAnswered = true;
-        return isFirst;
+        if (_answered is { } last && (!mayRepeat || time.GetElapsedTime(last) < AnswerEvery)) return false;
+        _answered = time.GetTimestamp();
+        return true;
     }
 }
 
-/// <summary>The answer to GET_ADDR: 23 % of the address book, at most 1000 addresses.</summary>
+/// <summary>The answer to GET_ADDR: a sample of the address book.</summary>
 internal sealed record AddressesAnswer(PeerSession Peer, IAddressBookGrain Book) : IAnswer
 {
     public async Task Send()

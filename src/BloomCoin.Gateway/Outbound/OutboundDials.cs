@@ -18,7 +18,7 @@ namespace BloomCoin.Gateway.Outbound;
 /// <summary>
 /// The connections that this gateway has chosen to dial: whether an address may be dialled now, and what the address book learns from it.
 /// </summary>
-/// <remarks>At most one connection goes to a network, and none to an address that is connected, banned, or this node's own.</remarks>
+/// <remarks>At most one chosen peer is in a network. No dial goes to an address that is connected, banned, or this node's own.</remarks>
 internal sealed class OutboundDials(
     GatewayContext context, SessionRegistry sessions, SessionHost host, Admission admission, BanView bans, AddressRelay addresses,
     Seeds seeds, GatewayOptions options, OutboundSettings settings, Action freed)
@@ -28,10 +28,10 @@ internal sealed class OutboundDials(
 
     private readonly ConcurrentDictionary<NetworkAddress, OutboundDial> _dials = new();
     private readonly ConcurrentQueue<(OutboundDial Dial, TimeSpan Connected)> _ended = new();
-    private readonly DialBackoffs _backoffs = new(context.Time, context.Random);
+    private readonly DialBackoffs _backoffs = CreateBackoffs(context);
 
     /// <summary>The addresses that the search for peers has refused to dial. Its reasons do not hold for an awaited seed.</summary>
-    private readonly DialBackoffs _skipped = new(context.Time, context.Random);
+    private readonly DialBackoffs _skipped = CreateBackoffs(context);
 
     private readonly IPEndPoint[] _configured =
         [.. options.Connect.Select(target => IPEndPoint.TryParse(target, out var endpoint) ? endpoint : null).OfType<IPEndPoint>()];
@@ -43,13 +43,16 @@ internal sealed class OutboundDials(
 
     public bool HasPooled => _dials.Values.Any(dial => dial.Kind == OutboundKind.Pooled);
 
+    /// <summary>Whether the query for a chosen peer excludes any network.</summary>
+    public bool HasTakenGroups => TakenGroups().Count > 0;
+
     public bool Contains(NetworkAddress address) => _dials.ContainsKey(address);
 
     /// <summary>Returns the connections that count towards the limits. A sealer keeps one to each other sealer beyond them.</summary>
     public List<OutboundConnection> View()
     {
         var all = _dials.Values;
-        var mesh = all.Where(dial => dial is { Kind: OutboundKind.Chosen, Session.IsBetweenSealers: true })
+        var mesh = all.Where(dial => dial is { Kind: OutboundKind.Chosen or OutboundKind.Spare, Session.IsBetweenSealers: true })
             .DistinctBy(dial => dial.Session!.Trust.Key);
         return [.. all.Except(mesh).Select(dial => dial.View(context.Time))];
     }
@@ -90,6 +93,9 @@ internal sealed class OutboundDials(
             if (!ended.Dial.Redefined.IsCompleted) BackOff(_backoffs, ended.Dial.Address, ended.Connected);
         }
     }
+
+    private static DialBackoffs CreateBackoffs(GatewayContext context) =>
+        new(context.Time, context.Random, context.Network.Definition is null ? null : ReconnectBackoff.LongestWhenSealed);
 
     /// <summary>Dials sealers, and the seeds of their network, as often as configured peers: payments wait for them.</summary>
     private void BackOff(DialBackoffs backoffs, NetworkAddress address, TimeSpan connected)

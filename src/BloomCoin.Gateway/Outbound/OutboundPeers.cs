@@ -62,8 +62,9 @@ internal sealed partial class OutboundPeers
     {
         (_context, _sessions, _addresses, _settings) = (context, sessions, addresses, settings);
         Seeds = new Seeds(() => [.. options.Value.Seeds.Union(chain.Definition?.Seeds ?? []).Select(SeedAttribute.Parse)], context, addresses, Dns.GetHostAddressesAsync);
-        _policy = new OutboundPolicy(options.Value.MaxPeers, settings.Pace ?? OutboundPace.For(chain.BlockTime), context.Time, context.Random);
-        _pool = new ConnectionPool(options.Value.MaxPeers == 0 ? 0 : options.Value.PoolSize);
+        var maxPeers = options.Value.MaxPeersOn(chain);
+        _policy = new OutboundPolicy(maxPeers, settings.Pace ?? OutboundPace.For(chain.BlockTime), context.Time, context.Random);
+        _pool = new ConnectionPool(maxPeers == 0 ? 0 : options.Value.PoolSize);
         _allowsPrivate = options.Value.AllowPrivateAddresses ?? chain != ChainParameters.Mainnet;
         _dials = new OutboundDials(
             context, sessions, host, admission, bans, addresses, Seeds, options.Value, settings, freed: () => _wake.TrySetResult());
@@ -76,6 +77,9 @@ internal sealed partial class OutboundPeers
 
     /// <summary>The nodes from which this node gets its first addresses.</summary>
     public Seeds Seeds { get; }
+
+    /// <summary>Whether the network is not mainnet. Its nodes may be few, and all in one data centre.</summary>
+    private bool IsSealed => _context.Network.Definition is not null;
 
     /// <summary>Returns an established session that this gateway has dialled at an address of a seed; null if there is none.</summary>
     public PeerSession? FindSession(DnsEndPoint seed) => _sessions.KnownEstablished
@@ -109,6 +113,7 @@ internal sealed partial class OutboundPeers
         try
         {
             await Beat(stopping);
+            if (IsSealed) await DialSpares(stopping);
             if (Interlocked.Exchange(ref _areSeedsAwaited, false)) await DialAwaitedSeeds(stopping);
             await BeatPool(stopping);
         }
@@ -131,8 +136,21 @@ internal sealed partial class OutboundPeers
             if (step.Action == OutboundAction.Feel) await FeelOne(stopping);
             if (step.Action == OutboundAction.Ask) await AskOne(stopping);
             if (step.Action == OutboundAction.Drop)
-                _dials.Close(step.Connection!.Address, DisconnectReason.ExtraOutbound, "its last announced block is the oldest");
+            {
+                var why = step.Connection!.Kind == OutboundKind.Spare ? "another network needs its place" : "its last announced block is the oldest";
+                _dials.Close(step.Connection.Address, DisconnectReason.ExtraOutbound, why);
+            }
+
             if (step.Action != OutboundAction.Dial) return;
+        }
+    }
+
+    /// <summary>Fills the free places with further nodes of the networks that have a chosen peer.</summary>
+    private async Task DialSpares(CancellationToken stopping)
+    {
+        for (var steps = 0; steps < MaxStepsPerBeat && _dials.HasTakenGroups && _policy.HasSparePlace(_dials.View()); steps++)
+        {
+            if (!await DialAny(OutboundKind.Spare, stopping)) return;
         }
     }
 
@@ -239,17 +257,24 @@ internal sealed partial class OutboundPeers
     }
 
     /// <summary>
-    /// Connects to another node for a GET_ADDR, because a peer answers only one in a connection. It may be of any network, so that all networks
-    /// become known.
+    /// Connects to another node for a GET_ADDR. It may be of any network, so that all networks become known. A small network has no other
+    /// node, so its peers and the names of its lost seeds are asked again.
     /// </summary>
     private async Task AskOne(CancellationToken stopping)
     {
         var known = await _addresses.Book.GetStatistics();
-        if (known.New + known.Tried < ManyAddresses) await DialAny(OutboundKind.AddressFetch, stopping);
+        if (known.New + known.Tried >= ManyAddresses) return;
+        await DialAny(OutboundKind.AddressFetch, stopping);
+        if (!IsSealed) return;
+        _addresses.AskAgain();
+        if (Seeds.Others.Any(seed => FindSession(seed) is null)) await Seeds.Resolve(stopping);
     }
 
-    private async Task DialAny(OutboundKind kind, CancellationToken stopping)
+    /// <returns>False if the book has no address to dial.</returns>
+    private async Task<bool> DialAny(OutboundKind kind, CancellationToken stopping)
     {
-        foreach (var address in await _addresses.Book.Select(_dials.Query(isKept: false))) _dials.Begin(address, kind, stopping);
+        var selected = await _addresses.Book.Select(_dials.Query(isKept: false));
+        foreach (var address in selected) _dials.Begin(address, kind, stopping);
+        return selected.Length > 0;
     }
 }

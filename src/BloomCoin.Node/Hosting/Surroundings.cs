@@ -23,7 +23,8 @@ internal sealed record Surroundings(long? OpenFiles, long Memory, DatabaseLimit?
     /// <summary>Returns a line for each limit that the silo can exceed within its own bounds.</summary>
     public IEnumerable<string> FindShortages(SiloRoles roles, GatewayOptions gateway, HttpOptions http)
     {
-        var peers = roles.HasFlag(SiloRoles.Gateway) ? gateway.MaxConnections + gateway.MaxPeers + gateway.PoolSize : 0;
+        var outbound = (gateway.MaxPeers ?? GatewayOptions.MaxPeersWhenSealed) + gateway.PoolSize;
+        var peers = roles.HasFlag(SiloRoles.Gateway) ? gateway.MaxConnections + outbound : 0;
         var files = OwnFiles + peers + http.MaxStreams;
         if (files > OpenFiles)
         {

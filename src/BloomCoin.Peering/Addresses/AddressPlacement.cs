@@ -89,11 +89,24 @@ internal sealed class AddressBuckets(int count)
 
     public KnownAddress? this[int slot] => _slots[slot];
 
+    /// <summary>Returns a place if it is empty, else the next empty one of its bucket; null if the bucket is full.</summary>
+    public int? FindEmpty(int slot)
+    {
+        var first = slot - (slot % AddressPlacement.BucketSize);
+        for (var step = 0; step < AddressPlacement.BucketSize; step++)
+        {
+            var next = first + ((slot + step) % AddressPlacement.BucketSize);
+            if (_slots[next] is null) return next;
+        }
+
+        return null;
+    }
+
     /// <summary>Stores an address in an empty place.</summary>
     public void Put(int slot, KnownAddress address)
     {
         if (_slots[slot] is not null) throw new InvalidOperationException($"place {slot} is taken");
-        _slots[slot] = address;
+        (_slots[slot], address.Slot) = (address, slot);
         Count++;
         var bucket = slot / AddressPlacement.BucketSize;
         if (_sizes[bucket]++ > 0) return;
@@ -190,6 +203,9 @@ public sealed class KnownAddress(NetworkAddress address, UInt128 source, bool is
 
     /// <summary>When a failure was last counted. It is not stored.</summary>
     internal long LastCounted { get; set; }
+
+    /// <summary>Its place in the "new" or the "tried" table.</summary>
+    internal int Slot { get; set; }
 
     /// <summary>Its index in the table's list of all addresses; -1 if it is not in the table.</summary>
     internal int Index { get; set; } = -1;
@@ -313,6 +329,9 @@ public sealed class AddressIntake
 
     /// <summary>Allows a full answer. Call it when GET_ADDR is sent.</summary>
     public void Asked() => _answers += Capacity;
+
+    /// <summary>Allows the answer to a repeated GET_ADDR, which only has to bring a small network. Such allowances do not add up.</summary>
+    public void AskedAgain() => _answers = Math.Max(_answers, AddressTable.Small);
 
     /// <summary>Returns how many of <paramref name="count"/> received addresses are accepted. The caller drops the rest.</summary>
     public int Take(int count)

@@ -27,6 +27,12 @@ public sealed class AddressTable
     /// <summary>The share of the table in an answer to GET_ADDR.</summary>
     public const double SampleShare = 0.23;
 
+    /// <summary>
+    /// The size below which a table loses no address to a collision, and up to which an answer has all addresses. A small network cannot
+    /// spare any, and the addresses of one data centre share a bucket.
+    /// </summary>
+    public const int Small = AddressPlacement.BucketSize;
+
     /// <summary>The number of random draws before all addresses are compared.</summary>
     private const int Draws = 50;
 
@@ -132,6 +138,7 @@ public sealed class AddressTable
         {
             var half = address.IsTried ? _tried : _new;
             var slot = address.IsTried ? _placement.OfTried(address.Address) : _placement.OfNew(address.Address, address.Source);
+            if (!address.IsTried) slot = _new.FindEmpty(slot) ?? slot;
             if (!Routability.IsUsable(address.Address, _allowPrivate) || half[slot] is not null || _known.ContainsKey(address.Address))
             {
                 _changed.Add(address.Address);
@@ -191,14 +198,22 @@ public sealed class AddressTable
         var slot = _placement.OfNew(address.Address, address.Source);
         if (_new[slot] is { } there)
         {
-            if (!there.IsTerrible(Now)) return false;
-            Remove(there);
+            if (there.IsTerrible(Now)) Remove(there);
+            else if (IsSmall() && _new.FindEmpty(slot) is { } empty) slot = empty;
+            else return false;
         }
 
         address.IsTried = false;
         _new.Put(slot, address);
         Enlist(address);
         return true;
+    }
+
+    /// <summary>Returns whether the table has few addresses, apart from terrible ones, which only a replacement removes.</summary>
+    private bool IsSmall()
+    {
+        var now = Now;
+        return _all.Count < AddrMessage.MaxCount && _all.Count(one => !one.IsTerrible(now)) < Small;
     }
 
     private void Enlist(KnownAddress address)
@@ -227,11 +242,7 @@ public sealed class AddressTable
         address.Index = -1;
     }
 
-    private void ClearPlace(KnownAddress address)
-    {
-        if (address.IsTried) _tried.Clear(_placement.OfTried(address.Address));
-        else _new.Clear(_placement.OfNew(address.Address, address.Source));
-    }
+    private void ClearPlace(KnownAddress address) => (address.IsTried ? _tried : _new).Clear(address.Slot);
 
     private void Touch(KnownAddress address) => _changed.Add(address.Address);
 
@@ -252,11 +263,14 @@ public sealed class AddressTable
         return chosen;
     }
 
-    /// <summary>Returns the answer to a GET_ADDR: a random sample of 23 % of the table, at most 1000, without terrible addresses.</summary>
+    /// <summary>
+    /// Returns the answer to a GET_ADDR, without terrible addresses: all of a small table, else a random 23 %, from 64 to 1000.
+    /// </summary>
     public IReadOnlyList<KnownAddress> Sample()
     {
         var now = Now;
-        var count = Math.Min(AddrMessage.MaxCount, (int)Math.Ceiling(_all.Count * SampleShare));
+        if (IsSmall()) return [.. _all.Where(one => !one.IsTerrible(now)).OrderBy(_ => _random.Next())];
+        var count = Math.Clamp((int)Math.Ceiling(_all.Count * SampleShare), Small, AddrMessage.MaxCount);
         var looked = new HashSet<int>(count);
         var sample = new List<KnownAddress>(count);
         while (looked.Count < count)

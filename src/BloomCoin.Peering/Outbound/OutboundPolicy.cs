@@ -51,6 +51,7 @@ public sealed class OutboundPolicy(int maxPeers, OutboundPace pace, TimeProvider
             return new OutboundStep(OutboundAction.Drop, surplus);
         }
 
+        if (SpareSurplus(connections) is { } spare) return new OutboundStep(OutboundAction.Drop, spare);
         return Chosen(connections) < maxPeers + (_isAnotherWanted ? 1 : 0) ? new OutboundStep(OutboundAction.Dial) : NextWithoutDial(connections);
     }
 
@@ -62,6 +63,20 @@ public sealed class OutboundPolicy(int maxPeers, OutboundPace pace, TimeProvider
         if (time.GetElapsedTime(_asked) < (Chosen(connections) < maxPeers ? pace.AskWhileLacking : pace.AskEvery)) return new OutboundStep(OutboundAction.Wait);
         _asked = time.GetTimestamp();
         return new OutboundStep(OutboundAction.Ask);
+    }
+
+    /// <summary>
+    /// Returns whether a place is free for <see cref="OutboundKind.Spare"/>. Attempts to reach other networks do not count, because dead
+    /// addresses can keep those busy.
+    /// </summary>
+    public bool HasSparePlace(IReadOnlyCollection<OutboundConnection> connections) => connections
+        .Count(one => one is { Kind: OutboundKind.Spare } or { Kind: OutboundKind.Chosen, Established: not null }) < maxPeers;
+
+    /// <summary>Returns the youngest spare connection if a chosen peer needs its place.</summary>
+    private OutboundConnection? SpareSurplus(IReadOnlyCollection<OutboundConnection> connections)
+    {
+        var kept = connections.Where(one => one is { Kind: OutboundKind.Chosen or OutboundKind.Spare, Established: not null }).ToList();
+        return kept.Count > maxPeers ? kept.Where(one => one.Kind == OutboundKind.Spare).MinBy(one => one.Established) : null;
     }
 
     private static int Chosen(IReadOnlyCollection<OutboundConnection> connections) => connections.Count(one => one.Kind == OutboundKind.Chosen);
@@ -146,6 +161,12 @@ public enum OutboundKind
 
     /// <summary>A permanent connection to a seed that a sealer has waited for. It does not count towards max_peers.</summary>
     AwaitedSeed,
+
+    /// <summary>
+    /// A connection to a network that already has a chosen peer, in a place that no other network fills. It gives way to a chosen peer and
+    /// becomes no anchor, so that one network cannot eclipse the node with it.
+    /// </summary>
+    Spare,
 }
 
 /// <summary>
@@ -179,7 +200,10 @@ public sealed record OutboundPace(TimeSpan StaleAfter)
 /// Tracks when addresses may be dialled again after a failed attempt or a closed connection (<see cref="ReconnectBackoff"/>). Holds at most
 /// 256 addresses and drops the oldest.
 /// </summary>
-public sealed class DialBackoffs(TimeProvider time, Random random)
+/// <param name="time">The clock.</param>
+/// <param name="random">Chooses the jitter.</param>
+/// <param name="longest">The longest wait; null for <see cref="ReconnectBackoff.LongestForAnnounced"/>.</param>
+public sealed class DialBackoffs(TimeProvider time, Random random, TimeSpan? longest = null)
 {
     // Tests: DialBackoffsTests.
     public const int Limit = 256;
@@ -195,7 +219,8 @@ public sealed class DialBackoffs(TimeProvider time, Random random)
     /// <returns>The time to wait before the next attempt.</returns>
     public TimeSpan Ended(NetworkAddress address, TimeSpan connected)
     {
-        if (!_entries.Remove(address, out var entry)) entry = new Entry(new ReconnectBackoff(random, ReconnectBackoff.LongestForAnnounced));
+        if (!_entries.Remove(address, out var entry))
+            entry = new Entry(new ReconnectBackoff(random, longest ?? ReconnectBackoff.LongestForAnnounced));
         (entry.Since, entry.Wait) = (time.GetTimestamp(), entry.Backoff.Next(connected));
         _entries.Add(address, entry);
         if (_entries.Count > Limit) _entries.RemoveAt(0);
@@ -237,6 +262,9 @@ public sealed class ReconnectBackoff(Random random, TimeSpan longest)
 
     /// <summary>The longest wait for an address that another peer announced. There are others to dial.</summary>
     public static readonly TimeSpan LongestForAnnounced = TimeSpan.FromMinutes(2);
+
+    /// <summary>The same except on mainnet. Such a network is small, and the address may be that of its only sealer.</summary>
+    public static readonly TimeSpan LongestWhenSealed = TimeSpan.FromSeconds(30);
 
     /// <summary>The longest wait for a peer that the operator configured. A node may have no other peer.</summary>
     public static readonly TimeSpan LongestForConfigured = TimeSpan.FromSeconds(15);

@@ -1,4 +1,6 @@
+using BloomCoin.Gateway.Addresses;
 using BloomCoin.Gateway.Tests.Scripted;
+using BloomCoin.Peering.Addresses;
 using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Tests.Addresses;
@@ -80,6 +82,36 @@ public sealed class AddressIntakeTests
         Assert.Equal(2 + (2 * AddressEntry.Size), (await pair.Peer.Expect(MessageType.Addr)).Length);
         await pair.Peer.Send(Wire.GetAddr(), Wire.GetAddr());
         await pair.Peer.ExpectAnswerToPing();
+    }
+
+    [Fact]   // spec/wire-protocol 8.1
+    public async Task On_a_sealed_network_GET_ADDR_is_answered_again_after_a_pause()
+    {
+        using var shared = new SessionContext(Chain.ChainParameters.Devnet);
+        await using var pair = await SessionPair.Establish(shared);
+        for (var round = 0; round < 2; round++)
+        {
+            await pair.Peer.Send(Wire.GetAddr(), Wire.GetAddr());
+            while ((await pair.Peer.Next()).Type != MessageType.Addr)
+            {
+            }
+
+            await pair.Peer.ExpectAnswerToPing();
+            pair.Time.Advance(PeerAddresses.AnswerEvery);
+        }
+    }
+
+    [Fact]   // a peer that never answers must not save up for a flood
+    public void Repeated_requests_allow_64_addresses_in_all()
+    {
+        var peer = new PeerAddresses(new StoppedClock());
+        for (var request = 0; request < 10; request++)
+        {
+            peer.RequestAgain();
+            peer.Take(0);
+        }
+
+        Assert.Equal(AddressTable.Small + 1, peer.Take(1000));
     }
 
     private static string Address(int index) => $"8.{index / 4}.{index % 4}.1:8333";

@@ -112,12 +112,25 @@ public sealed class AddressTableTests
         Assert.Equal(_book.Now, Find("8.1.1.1:8333").LastSeen);
     }
 
+    [Fact]   // the addresses of one network from one source share a bucket
+    public void A_small_table_keeps_and_shows_every_address_of_a_data_centre_also_after_a_restart()
+    {
+        for (var host = 1; host <= 40; host++) Assert.True(_book.Add($"8.1.0.{host}:8333"));
+        var again = new AddressTable(Book.Secret, allowPrivate: false, _book.Time, new Random(2));
+        again.Load(_book.Table.All.Reverse().Select(Copy));
+        Assert.Equal(40, again.Sample().Count);
+
+        foreach (var known in again.All.ToList()) again.MarkOwn(known.Address);
+        Assert.Equal(0, again.NewCount);
+    }
+
     [Fact]
     public void Only_a_terrible_address_is_replaced_by_a_new_one()
     {
         var placement = new AddressPlacement(Book.Secret);
         var places = Enumerable.Range(0, 10_000).Select(Book.Numbered).GroupBy(address => placement.OfNew(address, Book.Stranger)).First(group => group.Count() > 1).ToList();
         Assert.True(_book.Add(places[0]));
+        for (var index = 10_000; _book.Table.Count < AddressTable.Small; index++) _book.Add(Book.Numbered(index), Book.Numbered(index).Address);
         Assert.False(_book.Add(places[1]));
         _book.Time.Advance(TimeSpan.FromDays(31));
         Assert.True(_book.Add(places[1]));

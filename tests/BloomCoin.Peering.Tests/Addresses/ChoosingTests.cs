@@ -68,8 +68,8 @@ public sealed class ChoosingTests
         Assert.Equal(1, address.Chance(_book.Now));
     }
 
-    [Theory, InlineData(3, 1), InlineData(100, 23), InlineData(300, 69), InlineData(20_000, 1000)]
-    public void A_sample_shows_23_percent_and_at_most_1000(int known, int shown)
+    [Theory, InlineData(3, 3), InlineData(64, 64), InlineData(100, 64), InlineData(300, 69), InlineData(20_000, 1000)]
+    public void A_sample_shows_23_percent_but_at_least_64_and_at_most_1000(int known, int shown)
     {
         for (var index = 0; _book.Table.Count < known; index++) _book.Add(Book.Numbered(index), Book.Numbered(index % 999).Address);
         var sample = _book.Table.Sample();

@@ -34,6 +34,22 @@ public sealed class OutboundPolicyTests
         Assert.Equal(OutboundAction.Dial, Next().Action);
     }
 
+    [Fact]   // spec/wire-protocol 8.3: one network cannot keep the others out
+    public void Spare_connections_fill_free_places_and_give_way_to_chosen_peers()
+    {
+        Add(0, established: TimeSpan.FromHours(1));
+        for (var index = 1; index <= 2; index++)
+        {
+            Assert.True(_policy.HasSparePlace(_connections));
+            _connections.Add(new OutboundConnection(Book.Numbered(index), OutboundKind.Spare, TimeSpan.FromMinutes(index), null));
+        }
+
+        Assert.False(_policy.HasSparePlace(_connections));
+        Assert.Equal(OutboundAction.Dial, Next().Action);
+        Add(3, established: TimeSpan.Zero);
+        Assert.Equal(new OutboundStep(OutboundAction.Drop, _connections[1]), Next());
+    }
+
     [Fact]
     public void Max_peers_of_0_disables_outbound_connections()
     {
