@@ -8,6 +8,7 @@ using BloomCoin.Gateway.Phases;
 using BloomCoin.Gateway.Sessions;
 using BloomCoin.Peering;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 
 namespace BloomCoin.Gateway;
 
@@ -29,7 +30,8 @@ internal sealed class GatewayHost(
     SaturationWatch saturation,
     SlowPeers slowPeers,
     TlsSupport tls,
-    GatewayState state) : BackgroundService
+    GatewayState state,
+    IOptions<GatewayOptions> options) : BackgroundService
 {
     private static readonly TimeSpan BeatEvery = TimeSpan.FromSeconds(1);
 
@@ -113,6 +115,7 @@ internal sealed class GatewayHost(
         await Task.WhenAll(bans.Ask(), credential.Renew());
         listener.Bind();
         var endpoint = listener.LocalEndPoint!;
+        if (options.Value.MaxPeers != 0) context.Listening = endpoint;
         await directory.Begin(endpoint);
         context.Log.Listening(endpoint);
 

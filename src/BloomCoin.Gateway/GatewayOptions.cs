@@ -18,7 +18,11 @@ public sealed class GatewayOptions
     [Endpoint, Description("an address and port, such as 0.0.0.0:8333 or [::]:8333")]
     public string Listen { get; init; } = "127.0.0.1:8333";
 
-    /// <summary>The address to announce to peers, if it differs from <c>Listen</c>, for example behind a load balancer or router.</summary>
+    /// <summary>
+    /// The address to announce to peers, such as that of a load balancer or router. Without it the node announces a specific address in
+    /// <c>Listen</c>. Of the nodes that listen on all addresses, only a sealer announces
+    /// <see href="docs/spec/wire-protocol.md#81-asking-and-answering">its own</see>.
+    /// </summary>
     [Endpoint, Description("an address and port, such as 203.0.113.7:8333")]
     public string? ExternalAddress { get; init; }
 

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using BloomCoin.Abstractions;
+using BloomCoin.Chain;
 using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Sessions;
 using BloomCoin.Peering;
@@ -48,9 +49,9 @@ internal sealed class AddressRelay(GatewayContext context, SessionRegistry sessi
     {
         var addresses = Peers[peer];   // created now for every peer, because its allowance grows with time
         if (!peer.Outbound) return;
-        if (context.ExternalAddress != default)
+        if (FindOwnAddress(peer) is { } own)
         {
-            var entry = new AddressEntry((uint)context.Time.GetUtcNow().ToUnixTimeSeconds(), OwnVersion.Services, context.ExternalAddress);
+            var entry = new AddressEntry((uint)context.Time.GetUtcNow().ToUnixTimeSeconds(), OwnVersion.Services, own);
             peer.Send(new AddrMessage(ItemList.Encode<AddressEntry, AddressEntry>([entry], stackalloc byte[AddressEntry.Size])));
         }
 
@@ -86,6 +87,25 @@ internal sealed class AddressRelay(GatewayContext context, SessionRegistry sessi
         {
             context.Log.AddressesLost(exception, 1);
         }
+    }
+
+    /// <summary>Returns the address to announce to a peer; null if there is none (spec/wire-protocol 8.1).</summary>
+    private NetworkAddress? FindOwnAddress(PeerSession peer)
+    {
+        if (context.ExternalAddress != default) return context.ExternalAddress;
+        if (context.Listening is not { Address: var address, Port: var port }) return null;
+        if (address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any))
+        {
+            if (peer is not { OwnRole: KeyRole.Sealer, IsSeenDirectly: true, Connection.LocalAddress: { } local }) return null;
+            if (address.Equals(IPAddress.Any) && !NetworkAddress.From(new IPEndPoint(local, port)).IsIPv4) return null;
+            address = Plain(local);
+        }
+
+        var isLocalhost = address.Equals(IPAddress.Loopback) || address.Equals(IPAddress.IPv6Loopback);
+        var isOutOfReach = IPAddress.IsLoopback(address) && !IPAddress.IsLoopback(Plain(peer.Connection.Remote.Address));
+        return isLocalhost || isOutOfReach ? null : NetworkAddress.From(new IPEndPoint(address, port));
+
+        static IPAddress Plain(IPAddress address) => address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
     }
 
     /// <summary>Handles ADDR. Of the addresses over the connection's allowance, a random choice is dropped, so that a sender cannot gain by their order.</summary>

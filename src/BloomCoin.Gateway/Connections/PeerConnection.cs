@@ -89,6 +89,22 @@ internal sealed partial class PeerConnection : IMemoryHolder, IDisposable
 
     public IPEndPoint Remote { get; }
 
+    /// <summary>This machine's address in the connection; null after its end.</summary>
+    public IPAddress? LocalAddress
+    {
+        get
+        {
+            try
+            {
+                return ((IPEndPoint)_socket.LocalEndPoint!).Address;
+            }
+            catch (Exception exception) when (IsEndOfSocket(exception))
+            {
+                return null;
+            }
+        }
+    }
+
     /// <summary>The peer's rank. Set it during the handshake, before a frame can wait for bandwidth.</summary>
     public PeerRank Rank
     {

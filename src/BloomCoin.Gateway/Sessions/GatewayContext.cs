@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
@@ -93,6 +94,12 @@ internal sealed class GatewayContext : IRelayContext, IDisposable
 
     /// <summary>The address that this gateway announces to peers; all zero when none is configured.</summary>
     public NetworkAddress ExternalAddress { get; }
+
+    /// <summary>
+    /// Where the gateway listens, which it announces in place of an <see cref="ExternalAddress"/>. Null before it listens, and if the
+    /// operator has disabled the search for peers.
+    /// </summary>
+    public IPEndPoint? Listening { get; set; }
 
     /// <summary>The messages that one peer may send in a minute.</summary>
     public MessageRates Rates { get; }

@@ -79,13 +79,13 @@ public sealed class DiscoveryTests
         using var asked = await _time.RunUntil(seed.AcceptAndEstablish());
     }
 
-    [Fact]
+    [Theory, InlineData(true), InlineData(false)]
     [Trait("Needs", "Time")]
-    public async Task A_node_that_announces_its_address_is_found_through_the_seed()
+    public async Task A_node_is_found_through_the_seed_at_its_external_address_or_else_where_it_listens(bool hasExternal)
     {
         await using var seed = await Start(Options([]));
         var address = ReservedPorts.TakeEndPoint("127.2.0.1");
-        await using var known = await Start(Options([seed.EndPoint.ToString()], listen: address, external: address));
+        await using var known = await Start(Options([seed.EndPoint.ToString()], listen: address, external: hasExternal ? address : null));
         await _time.RunUntil(
             "the seed has the node's address", async () => await seed.Book.GetStatistics() is { New: 1 } or { Tried: 1 });
 
