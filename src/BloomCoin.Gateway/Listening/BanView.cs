@@ -12,6 +12,9 @@ namespace BloomCoin.Gateway.Listening;
 /// </summary>
 internal sealed class BanView(SessionRegistry sessions, TrustedNetworks trusted, TimeProvider time)
 {
+    /// <summary>Explains why a peer is not connected.</summary>
+    public const string ByOperator = "an operator has banned its address; bloom unban lifts the ban";
+
     private readonly Lock _lock = new();
     private readonly ConcurrentDictionary<string, (DateTimeOffset Since, DateTimeOffset Until, bool IsManual)> _bans =
         new(StringComparer.Ordinal);

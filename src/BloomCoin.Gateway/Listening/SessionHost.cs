@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging;
 namespace BloomCoin.Gateway.Listening;
 
 /// <summary>Runs the session of a connected socket from its first byte to its last, and reports it to the peer's grain.</summary>
-internal sealed class SessionHost(GatewayContext context, SessionRegistry sessions, MessageTable messages, Admission admission)
+internal sealed class SessionHost(GatewayContext context, SessionRegistry sessions, MessageTable messages, Admission admission, BanView bans)
 {
     /// <summary>The interval at which a dialled peer's grain receives the figures of an open connection.</summary>
     private static readonly TimeSpan ReportEvery = TimeSpan.FromMinutes(5);
@@ -30,11 +30,12 @@ internal sealed class SessionHost(GatewayContext context, SessionRegistry sessio
     /// <param name="isFeeler">True to end the connection after the handshake, without reporting it.</param>
     /// <param name="begun">Receives each session before its first byte.</param>
     /// <param name="onEstablished">Receives the session when the handshake is complete.</param>
+    /// <param name="overridesBan">True if an operator has requested this one connection.</param>
     /// <param name="stopping">Cancels the second dial.</param>
     /// <exception cref="SocketException">The second dial failed.</exception>
     public async Task<HeldSession> HoldOutbound(
         Socket socket, bool isFeeler = false, Action<PeerSession>? begun = null, Action<PeerSession>? onEstablished = null,
-        CancellationToken stopping = default)
+        bool overridesBan = false, CancellationToken stopping = default)
     {
         var (remote, isPrivate) = ((IPEndPoint)socket.RemoteEndPoint!, context.Membership.Keys.IsPrivate);
         var held = await HoldDialled(socket, dialsTls: isPrivate);
@@ -43,14 +44,14 @@ internal sealed class SessionHost(GatewayContext context, SessionRegistry sessio
         async Task<HeldSession> HoldDialled(Socket dialled, bool dialsTls)
         {
             using var slot = admission.Dialled(remote);
-            return await Hold(dialled, slot, isFeeler, begun, onEstablished, dialsTls);
+            return await Hold(dialled, slot, isFeeler, begun, onEstablished, dialsTls, overridesBan);
         }
     }
 
     /// <summary>Runs the session of an admitted connection. Completes when it has ended.</summary>
     public async Task<HeldSession> Hold(
         Socket socket, ConnectionSlot slot, bool isFeeler = false, Action<PeerSession>? begun = null,
-        Action<PeerSession>? onEstablished = null, bool dialsTls = false)
+        Action<PeerSession>? onEstablished = null, bool dialsTls = false, bool overridesBan = false)
     {
         Activity.Current = null;   // the activity of whoever dialled ends long before the connection
         var reported = Task.CompletedTask;
@@ -65,6 +66,9 @@ internal sealed class SessionHost(GatewayContext context, SessionRegistry sessio
         begun?.Invoke(session);
         sessions.Add(session);
         slot.Session = session;
+
+        // Every connection passes here, however it arose. A later ban finds the session in the registry.
+        if (!overridesBan && bans.IsBannedManually(session.Account)) connection.Close(DisconnectReason.Banned, BanView.ByOperator);
         try
         {
             var cause = ExplainSilence(session, await session.Run(dialsTls));

@@ -40,7 +40,9 @@ internal sealed class ManualConnections(GatewayContext context, SessionHost host
     {
         try
         {
-            return (await host.HoldOutbound(socket, onEstablished: session => established.TrySetResult(PeerAddress.Display(session.Key)))).Reason.ToString();
+            var held = await host.HoldOutbound(
+                socket, onEstablished: session => established.TrySetResult(PeerAddress.Display(session.Key)), overridesBan: true);
+            return held.Reason.ToString();
         }
         catch (SocketException exception)
         {
@@ -54,11 +56,12 @@ internal sealed class ManualConnections(GatewayContext context, SessionHost host
     }
 }
 
-/// <summary>Maintains a connection to each peer in <see cref="GatewayOptions.Connect"/>.</summary>
-internal sealed class ConfiguredPeers(GatewayContext context, SessionRegistry sessions, SessionHost host, IOptions<GatewayOptions> options)
+/// <summary>Maintains a connection to each peer in <see cref="GatewayOptions.Connect"/>, unless an operator has banned it.</summary>
+internal sealed class ConfiguredPeers(
+    GatewayContext context, SessionRegistry sessions, SessionHost host, BanView bans, IOptions<GatewayOptions> options)
 {
     private readonly OutboundConnector[] _connectors =
-        [.. options.Value.Connect.Select(target => new OutboundConnector(HostAndPortAttribute.Parse(target), sessions, host, context))];
+        [.. options.Value.Connect.Select(target => new OutboundConnector(HostAndPortAttribute.Parse(target), sessions, host, bans, context))];
 
     /// <summary>The peers that are not this node itself.</summary>
     public IEnumerable<OutboundConnector> Peers => _connectors.Where(connector => !connector.IsOwn);
@@ -70,7 +73,7 @@ internal sealed class ConfiguredPeers(GatewayContext context, SessionRegistry se
 }
 
 /// <summary>Maintains the connection to one configured peer: dials it, runs the session, waits, and dials again.</summary>
-internal sealed class OutboundConnector(DnsEndPoint target, SessionRegistry sessions, SessionHost host, GatewayContext context)
+internal sealed class OutboundConnector(DnsEndPoint target, SessionRegistry sessions, SessionHost host, BanView bans, GatewayContext context)
 {
     /// <summary>For this long after the target has led to this node itself, its other addresses are preferred.</summary>
     private static readonly TimeSpan AvoidOwn = TimeSpan.FromSeconds(20);
@@ -189,12 +192,15 @@ internal sealed class OutboundConnector(DnsEndPoint target, SessionRegistry sess
         var own = context.Cluster.Addresses;
         _addresses = Array.ConvertAll(await Dns.GetHostAddressesAsync(target.Host, stopping), address => new IPEndPoint(address, target.Port));
         var open = Array.FindAll(_addresses, address => !own.IsReported(address));
+        if (open.Length == 0) return null;
+        open = Array.FindAll(open, address => !bans.IsBannedManually(PeerAddress.AccountOf(address.Address)));
+        if (open.Length == 0) throw new SocketException((int)SocketError.AccessDenied, BanView.ByOperator);
         var others = Array.FindAll(open, address => !own.Contains(address));
         if (others.Length > 0) _isOwn = false;
         if (others.Length > 0 && _metItself is { } met && context.Time.GetElapsedTime(met) < AvoidOwn) open = others;
 
         // An address can accept connections and still lead to no node, so after a failure any address may come first.
         if (_missing is not null) context.Random.Shuffle(open);
-        return open.Length == 0 ? null : await Dialer.Dial(open.Select(address => address.Address), target.Port, context.Time, stopping);
+        return await Dialer.Dial(open.Select(address => address.Address), target.Port, context.Time, stopping);
     }
 }

@@ -8,6 +8,7 @@ using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Keys;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
+using BloomCoin.Testing;
 using BloomCoin.Testing.Peers;
 using BloomCoin.Testing.Processes;
 using Microsoft.Extensions.Options;
@@ -138,6 +139,45 @@ public sealed class PeerConditionsTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task An_operators_ban_holds_for_a_configured_peer_and_is_named()
+    {
+        using var listener = new ScriptedListener();
+        var conditions = Make(new GatewayOptions { Connect = [listener.EndPoint] });
+        using var peer = await listener.AcceptAndEstablish();
+        var (account, now) = ($"{IPEndPoint.Parse(listener.EndPoint).Address}", _gateway.Time.GetUtcNow());
+        _gateway.Bans.Take(new BanNews(default!, IsWhole: true, Bans: [new(account, now, now.AddDays(1), "", IsManual: true)], Lifted: []));
+
+        await _gateway.Time.RunUntil(
+            "the ban is named",
+            () =>
+            {
+                conditions.Beat();
+                return TextOf(ConditionKind.PeerUnreachable)?.EndsWith(BanView.ByOperator, StringComparison.Ordinal) == true;
+            },
+            TimeSpan.FromSeconds(5));
+        Assert.Empty(_gateway.Sessions.All);
+
+        _gateway.Bans.Take(new BanNews(default!, IsWhole: true, Bans: [], Lifted: []));
+        using var again = await _gateway.Time.RunUntil(listener.AcceptAndEstablish(), TimeSpan.FromSeconds(1));
+    }
+
+    [Theory, InlineData(false), InlineData(true)]   // the ban can come while the socket connects
+    public async Task Only_bloom_connect_overrides_an_operators_ban(bool overridesBan)
+    {
+        using var listener = new ScriptedListener();
+        var (address, now) = (IPEndPoint.Parse(listener.EndPoint), _gateway.Time.GetUtcNow());
+        var socket = await Dialer.Dial(address, _gateway.Time, _stopping.Token);
+        AddressBan ban = new($"{address.Address}", now, now.AddDays(1), "", IsManual: true);
+        _gateway.Bans.Take(new BanNews(default!, IsWhole: true, Bans: [ban], Lifted: []));
+
+        var held = new SessionHost(_gateway.Context, _gateway.Sessions, _gateway.Messages, _gateway.Admission, _gateway.Bans)
+            .HoldOutbound(socket, overridesBan: overridesBan, stopping: _stopping.Token);
+        if (overridesBan) (await listener.AcceptAndEstablish()).Dispose();
+
+        Assert.Equal(overridesBan ? DisconnectReason.RemoteClosed : DisconnectReason.Banned, (await held.WithinLimit()).Reason);
+    }
+
+    [Fact]
     public async Task A_configured_peer_of_another_network_is_reported_at_once()
     {
         using var listener = new ScriptedListener();
@@ -211,8 +251,8 @@ public sealed class PeerConditionsTests : IAsyncDisposable
     private PeerConditions Make(GatewayOptions? options = null)
     {
         var settings = Options.Create(options ?? new GatewayOptions());
-        var host = new SessionHost(_gateway.Context, _gateway.Sessions, _gateway.Messages, _gateway.Admission);
-        _configured = new ConfiguredPeers(_gateway.Context, _gateway.Sessions, host, settings);
+        var host = new SessionHost(_gateway.Context, _gateway.Sessions, _gateway.Messages, _gateway.Admission, _gateway.Bans);
+        _configured = new ConfiguredPeers(_gateway.Context, _gateway.Sessions, host, _gateway.Bans, settings);
         _outbound = new OutboundPeers(
             _gateway.Context, _gateway.Sessions, host, _gateway.Admission, _gateway.Bans, _gateway.Addresses, settings, ChainParameters.Devnet, new OutboundSettings());
         if (options is not null) _dialling = Task.WhenAll(_configured.Run(_stopping.Token), _outbound.Run(_stopping.Token));

@@ -21,7 +21,7 @@ public sealed class SessionHostTests
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         await socket.ConnectAsync(IPEndPoint.Parse(listener.EndPoint), TestContext.Current.CancellationToken);
         var established = new TaskCompletionSource<PeerSession>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var host = new SessionHost(gateway.Context, gateway.Sessions, gateway.Messages, gateway.Admission);
+        var host = new SessionHost(gateway.Context, gateway.Sessions, gateway.Messages, gateway.Admission, gateway.Bans);
         var held = host.HoldOutbound(socket, onEstablished: established.SetResult);
         using var peer = await listener.AcceptAndEstablish();
         var session = await established.Task.WithinLimit();
@@ -58,7 +58,8 @@ public sealed class SessionHostTests
         using var socket = await listener.AcceptAsync(TestContext.Current.CancellationToken);
         using var slot = gateway.Admission.Admit((IPEndPoint)socket.RemoteEndPoint!)!;
         var established = new TaskCompletionSource<PeerSession>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var held = new SessionHost(gateway.Context, gateway.Sessions, gateway.Messages, gateway.Admission).Hold(socket, slot, onEstablished: established.SetResult);
+        var held = new SessionHost(gateway.Context, gateway.Sessions, gateway.Messages, gateway.Admission, gateway.Bans)
+            .Hold(socket, slot, onEstablished: established.SetResult);
         await peer.Send(Wire.Version(), Wire.Verack());
         var session = await established.Task.WithinLimit();
         if (hasEvent) session.Note(PeerEvent.ValidBlock, 1);

@@ -121,7 +121,7 @@ public sealed class OutboundPeersTests : IDisposable
         return new OutboundPeers(
             _gateway.Context,
             _gateway.Sessions,
-            new SessionHost(_gateway.Context, _gateway.Sessions, _gateway.Messages, _gateway.Admission),
+            new SessionHost(_gateway.Context, _gateway.Sessions, _gateway.Messages, _gateway.Admission, _gateway.Bans),
             _gateway.Admission,
             _gateway.Bans,
             _gateway.Addresses,
