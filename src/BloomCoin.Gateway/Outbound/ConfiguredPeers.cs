@@ -11,51 +11,6 @@ using Microsoft.Extensions.Options;
 
 namespace BloomCoin.Gateway.Outbound;
 
-/// <summary>Opens the connections that an operator requests. Each is dialled once and not replaced when it ends.</summary>
-internal sealed class ManualConnections(GatewayContext context, SessionHost host)
-{
-    /// <summary>Connects to a peer. Completes with its address when the handshake is complete.</summary>
-    /// <exception cref="PeerUnavailableException">The connection or the handshake failed; the message says why.</exception>
-    public async Task<string> Connect(string name, int port)
-    {
-        var target = name.Contains(':', StringComparison.Ordinal) ? $"[{name}]:{port}" : $"{name}:{port}";
-        Socket socket;
-        try
-        {
-            socket = await Dialer.Dial(await Dns.GetHostAddressesAsync(name), port, context.Time, CancellationToken.None);
-        }
-        catch (Exception exception) when (exception is SocketException or ArgumentException)
-        {
-            throw new PeerUnavailableException($"{target} does not answer: {exception.Message}", exception);
-        }
-
-        var established = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var holding = Hold(socket, established);
-        await Task.WhenAny(established.Task, holding);
-        if (established.Task.IsCompleted) return await established.Task;
-        throw new PeerUnavailableException($"{target} answers, but the handshake failed: {await holding}");
-    }
-
-    private async Task<string> Hold(Socket socket, TaskCompletionSource<string> established)
-    {
-        try
-        {
-            var held = await host.HoldOutbound(
-                socket, onEstablished: session => established.TrySetResult(PeerAddress.Display(session.Key)), overridesBan: true);
-            return held.Reason.ToString();
-        }
-        catch (SocketException exception)
-        {
-            return exception.Message;   // of the second dial
-        }
-        catch (Exception exception)
-        {
-            context.Log.SessionFailed(exception);
-            return exception.Message;
-        }
-    }
-}
-
 /// <summary>Maintains a connection to each peer in <see cref="GatewayOptions.Connect"/>, unless an operator has banned it.</summary>
 internal sealed class ConfiguredPeers(
     GatewayContext context, SessionRegistry sessions, SessionHost host, BanView bans, IOptions<GatewayOptions> options)

@@ -7,7 +7,8 @@ using Orleans.Concurrency;
 namespace BloomCoin.Grains.Workers;
 
 /// <inheritdoc cref="IPeersGrain"/>
-[StatelessWorker]
+/// <remarks>Reentrant, because <see cref="Connect"/> waits for a remote machine.</remarks>
+[StatelessWorker, Reentrant]
 internal sealed class PeersGrain(GatewayClient gateways, StoredScores stored) : Grain, IPeersGrain, IPeerPagesGrain, IPeerSearchGrain
 {
     private static readonly PeerFilter All = new();

@@ -1,5 +1,6 @@
 using System.Net;
 using BloomCoin.Abstractions;
+using BloomCoin.Gateway.Outbound;
 using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering;
@@ -95,6 +96,21 @@ public sealed class OperatorTests : IAsyncLifetime
         var dead = IPEndPoint.Parse(ReservedPorts.TakeEndPoint());
         var failure = await Assert.ThrowsAsync<PeerUnavailableException>(() => Peers.Connect("127.0.0.1", dead.Port));
         Assert.StartsWith($"{dead} does not answer", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact, NeedsLinux("a full backlog that drops connections")]
+    public async Task Connect_blames_a_firewall_before_the_request_ends_and_holds_up_no_other_question()
+    {
+        using var silent = new SilentPort();
+        var connects = Enumerable.Range(0, Environment.ProcessorCount + 1)
+            .Select(_ => Peers.Connect($"{silent.EndPoint.Address}", silent.EndPoint.Port)).ToList();
+
+        Assert.Equal(0, (await Peers.List(PeerOrder.Age, descending: false, 1).WithinLimit()).Total);
+
+        var ended = Task.WhenAll(connects);
+        var failure = await Assert.ThrowsAsync<PeerUnavailableException>(() => _gateway.Time.StepWhile(
+            () => _gateway.Time.HasDelay(ManualConnections.Timeout), TimeSpan.FromSeconds(1), until: ended));
+        Assert.Equal($"{silent.EndPoint} does not answer: no connection within 8 s", failure.Message);
     }
 
     [Fact]
