@@ -94,10 +94,17 @@ public sealed class GatewayOptions
 
     /// <summary>
     /// The addresses of <see href="docs/configuration.md#trusted-peers">trusted peers</see>, besides those that prove a key of the network.
-    /// If a proxy on this machine forwards connections, all peers have loopback addresses; then remove loopback from this list.
+    /// The peers behind a proxy on this machine have loopback addresses, unless the proxy is in <c>TrustedProxies</c>.
     /// </summary>
     [Networks, Description("IP addresses and networks, separated by commas, such as 127.0.0.0/8,::1; empty for none")]
     public string Trusted { get; init; } = TrustedNetworks.LoopbackText;
+
+    /// <summary>
+    /// The <see href="docs/configuration.md#a-balancer-before-the-gateways">TCP balancers</see> that name each peer with the PROXY
+    /// protocol, version 1 or 2. Every connection from these addresses must begin with that header.
+    /// </summary>
+    [Networks, Description("an IP address or network each, such as 127.0.0.1 or 10.0.0.0/8")]
+    public IReadOnlyList<string> TrustedProxies { get; init; } = [];
 
     /// <summary>Returns the number of peers to find, or the default of a network.</summary>
     public int MaxPeersOn(ChainParameters network) => MaxPeers ?? (network.Definition is null ? 8 : MaxPeersWhenSealed);

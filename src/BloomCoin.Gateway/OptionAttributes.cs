@@ -12,7 +12,12 @@ namespace BloomCoin.Gateway;
 [AttributeUsage(AttributeTargets.Property)]
 public sealed class NetworksAttribute : ValidationAttribute
 {
-    public override bool IsValid(object? value) => value is null || (value is string text && TrustedNetworks.TryParse(text, out _));
+    public override bool IsValid(object? value) => value switch
+    {
+        string text => TrustedNetworks.TryParse(text, out _),
+        IEnumerable list => list.Cast<object?>().All(IsValid),
+        _ => value is null,
+    };
 }
 
 /// <summary>Validates message limits, whose keys are the protocol's names of message types, such as GET_BLOCKS.</summary>

@@ -13,7 +13,7 @@ namespace BloomCoin.Gateway;
 
 /// <summary>Reports what this gateway learns from its peers and an operator must know.</summary>
 internal sealed class PeerConditions(
-    GatewayContext context, SessionRegistry sessions, BlockFeature blocks, FinalityFeature votes,
+    GatewayContext context, SessionRegistry sessions, Admission admission, BlockFeature blocks, FinalityFeature votes,
     ConfiguredPeers configured, OutboundPeers outbound, BanView bans, SiloConditions conditions)
 {
     /// <summary>The time for which a peer may be missing. A restart takes less, and a configured peer is dialled every 15 s.</summary>
@@ -131,7 +131,7 @@ internal sealed class PeerConditions(
         var missing = configured.Missing.Select(peer => Describe("configured peer", peer));
         if (context.Time.GetElapsedTime(_alone) >= MissingTimeout)
             missing = missing.Concat(outbound.Seeds.Missing.Select(seed => Describe("seed", seed with { Since = Math.Max(seed.Since, _alone) })));
-        return string.Join("; ", missing.Prepend(DescribeBans()).OfType<string>()) is { Length: > 0 } text ? text : null;
+        return string.Join("; ", missing.Prepend(admission.Lasting.Describe()).Prepend(DescribeBans()).OfType<string>()) is { Length: > 0 } text ? text : null;
     }
 
     /// <summary>

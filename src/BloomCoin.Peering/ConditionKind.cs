@@ -131,10 +131,13 @@ public enum ConditionKind
     DefinitionOutdated = 15,
 
     /// <summary>
-    /// A configured peer or seed cannot be reached, or belongs to another network. Or an operator's ban may keep out a missing node.
+    /// A configured peer or seed cannot be reached, or belongs to another network. Or this node keeps refusing an address, or an
+    /// operator's ban may keep out a missing node.
     /// </summary>
-    /// <remarks>Correct the address, start the peer, open the firewall, or lift the ban. Test with <c>bloom connect HOST</c>.</remarks>
-    // Tests: PeerConditionsTests.
+    /// <remarks>
+    /// Correct the address, start the peer, open the firewall, or do what the message says. Test with <c>bloom connect HOST</c>.
+    /// </remarks>
+    // Tests: PeerConditionsTests, BalancerTests.
     PeerUnreachable = 16,
 
     /// <summary>

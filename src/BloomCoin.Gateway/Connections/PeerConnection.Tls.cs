@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using BloomCoin.Chain;
 using BloomCoin.Peering;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Connections;
 
@@ -14,15 +15,20 @@ internal sealed partial class PeerConnection
 
     public bool IsEncrypted => _tls is not null;
 
+    /// <summary>Whether <see cref="BeginsWithTls"/> has seen the PROXY header of a balancer instead.</summary>
+    public bool HasProxyHeader { get; private set; }
+
     /// <summary>
-    /// Waits for the peer's first byte without consuming it, and returns whether it begins TLS. False if the connection ends.
+    /// Waits for the peer's first bytes without consuming them, and returns whether they begin TLS. False if the connection ends.
     /// </summary>
     public async ValueTask<bool> BeginsWithTls()
     {
-        var first = new byte[1];
+        var first = new byte[ProxyHeader.PrefixLength];
         try
         {
-            return await _socket.ReceiveAsync(first, SocketFlags.Peek, Closing) == 1 && first[0] == PeerTls.FirstByte;
+            var received = await _socket.ReceiveAsync(first, SocketFlags.Peek, Closing);
+            HasProxyHeader = ProxyHeader.Begins(first.AsSpan(0, received));
+            return received > 0 && first[0] == PeerTls.FirstByte;
         }
         catch (Exception exception) when (IsEndOfSocket(exception))
         {

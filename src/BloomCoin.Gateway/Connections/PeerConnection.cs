@@ -68,7 +68,9 @@ internal sealed partial class PeerConnection : IMemoryHolder, IDisposable
     /// <param name="time">The clock.</param>
     /// <param name="capacity">What all connections of the gateway share; null for a connection that stands alone.</param>
     /// <param name="traffic">Counts messages and bytes; null to count nothing.</param>
-    public PeerConnection(Socket socket, TimeProvider time, SharedCapacity? capacity = null, TrafficCounts? traffic = null)
+    /// <param name="remote">The peer; null for the address of the socket.</param>
+    public PeerConnection(
+        Socket socket, TimeProvider time, SharedCapacity? capacity = null, TrafficCounts? traffic = null, IPEndPoint? remote = null)
     {
         _socket = socket;
         _time = time;
@@ -77,7 +79,7 @@ internal sealed partial class PeerConnection : IMemoryHolder, IDisposable
         socket.NoDelay = true;
         socket.Blocking = false;   // for the synchronous calls of both loops
         KernelQueue.Shorten(socket, Rank);
-        Remote = (IPEndPoint)socket.RemoteEndPoint!;
+        Remote = remote ?? (IPEndPoint)socket.RemoteEndPoint!;
         Opened = _lastReceived = time.GetTimestamp();
         Closing = _closing.Token;
         (UnsentMemory, ReceivedMemory) = (_capacity.Unsent.Open(this), _capacity.Received.Open(this));

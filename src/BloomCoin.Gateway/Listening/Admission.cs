@@ -55,6 +55,9 @@ internal sealed class Admission(GatewayContext context, IOptions<GatewayOptions>
     /// <summary>The number of refused inbound connections, by reason.</summary>
     public KindCounts<AdmissionRefusal> Refusals { get; } = new("reason");
 
+    /// <summary>The addresses that are refused again and again.</summary>
+    public LastingRefusals Lasting { get; } = new(context.Time);
+
     /// <summary>The number of connections, inbound and outbound.</summary>
     public int Connections
     {
@@ -106,11 +109,11 @@ internal sealed class Admission(GatewayContext context, IOptions<GatewayOptions>
 
             if (refusal is null && !keys.IsPrivate)
             {
-                slot = Take(network, outbound: false);
+                slot = Take(remote, network, outbound: false);
             }
             else if (mayProve && _pending.Admits(network))
             {
-                slot = new ConnectionSlot(this, ++_number, network, outbound: false) { IsPending = true, Refusal = refusal };
+                slot = new ConnectionSlot(this, ++_number, remote, network, outbound: false) { IsPending = true, Refusal = refusal };
                 _pending.Begin(network);
                 displaced = EnterLobby(slot);
             }
@@ -158,7 +161,7 @@ internal sealed class Admission(GatewayContext context, IOptions<GatewayOptions>
         lock (_lock)
         {
             if (!_shares.Admits(network, takesPlace: false)) victim = ReleaseLeastUseful(network);
-            slot = Take(network, outbound: true);
+            slot = Take(remote, network, outbound: true);
         }
 
         victim?.Session!.Connection.Close(DisconnectReason.OverNetworkShare, "replaced by an outbound connection to its network");
@@ -238,8 +241,14 @@ internal sealed class Admission(GatewayContext context, IOptions<GatewayOptions>
 
     private void Refuse(IPEndPoint remote, AdmissionRefusal reason)
     {
-        Refusals.Add(reason);
+        Count(remote, reason);
         context.Log.Refused(remote, reason);
+    }
+
+    private void Count(IPEndPoint remote, AdmissionRefusal reason)
+    {
+        Refusals.Add(reason);
+        Lasting.Add(remote.Address, reason, isByOperator: bans.IsBannedManually(PeerAddress.AccountOf(remote.Address)));
     }
 
     /// <summary>Closes a connection that has lost its place. One that was moved to the lobby may still prove a key.</summary>
@@ -265,9 +274,9 @@ internal sealed class Admission(GatewayContext context, IOptions<GatewayOptions>
         return victim is null ? AdmissionRefusal.Full : null;
     }
 
-    private ConnectionSlot Take(ulong network, bool outbound)
+    private ConnectionSlot Take(IPEndPoint remote, ulong network, bool outbound)
     {
-        var slot = new ConnectionSlot(this, ++_number, network, outbound) { IsPending = !outbound };
+        var slot = new ConnectionSlot(this, ++_number, remote, network, outbound) { IsPending = !outbound };
         if (!outbound) _pending.Begin(network);
         Occupy(slot);
         return slot;
@@ -306,7 +315,7 @@ internal sealed class Admission(GatewayContext context, IOptions<GatewayOptions>
         if (slot.IsFree) return;
         slot.IsFree = true;
         EndHandshake(slot);
-        if (slot.Refusal is { } reason) Refusals.Add(reason);
+        if (slot.Refusal is { } reason) Count(slot.Remote, reason);
         if (!_lobby.Remove(slot)) Vacate(slot);
     }
 
@@ -372,11 +381,15 @@ internal sealed class Admission(GatewayContext context, IOptions<GatewayOptions>
 /// </summary>
 /// <param name="admission">The owner.</param>
 /// <param name="number">A number higher than that of every earlier connection.</param>
+/// <param name="remote">The peer.</param>
 /// <param name="network">The network that the connection counts for.</param>
 /// <param name="outbound">True if this node opened the connection.</param>
-internal sealed class ConnectionSlot(Admission admission, long number, ulong network, bool outbound) : IDisposable
+internal sealed class ConnectionSlot(Admission admission, long number, IPEndPoint remote, ulong network, bool outbound) : IDisposable
 {
     public long Number => number;
+
+    /// <summary>The peer. Behind a trusted proxy, this is not the address of the socket.</summary>
+    public IPEndPoint Remote => remote;
 
     /// <summary>The network that it counts for; none once it has a <see cref="Key"/>.</summary>
     public ulong Network { get; set; } = network;

@@ -13,6 +13,7 @@ internal sealed class PeerListener(GatewayContext context, IOptions<GatewayOptio
     /// </summary>
     private const int Backlog = 4096;
 
+    private readonly TrustedProxies _proxies = new(options.Value.TrustedProxies, admission.Lasting, context.Time);
     private Socket? _socket;
 
     /// <summary>The address that peers connect to, with the real port; null before <see cref="Bind"/>.</summary>
@@ -36,7 +37,7 @@ internal sealed class PeerListener(GatewayContext context, IOptions<GatewayOptio
         {
             try
             {
-                _ = Hold(await socket.AcceptAsync(stopping));
+                _ = Hold(await socket.AcceptAsync(stopping), stopping);
             }
             catch (SocketException exception) when (!stopping.IsCancellationRequested)
             {
@@ -54,11 +55,13 @@ internal sealed class PeerListener(GatewayContext context, IOptions<GatewayOptio
     /// <summary>Closes the port. Peers that connect from now on are refused.</summary>
     public void Dispose() => _socket?.Dispose();
 
-    private async Task Hold(Socket socket)
+    private async Task Hold(Socket socket, CancellationToken stopping)
     {
         try
         {
-            using var slot = admission.Admit((IPEndPoint)socket.RemoteEndPoint!);
+            var remote = (IPEndPoint?)socket.RemoteEndPoint;
+            if (_proxies.Contains(remote!.Address)) remote = await _proxies.ReadPeer(socket, remote.Address);
+            using var slot = remote is null || stopping.IsCancellationRequested ? null : admission.Admit(remote);
             if (slot is not null) await host.Hold(socket, slot);
             else socket.Dispose();
         }

@@ -55,7 +55,7 @@ internal sealed class SessionHost(GatewayContext context, SessionRegistry sessio
     {
         Activity.Current = null;   // the activity of whoever dialled ends long before the connection
         var reported = Task.CompletedTask;
-        using var connection = new PeerConnection(socket, context.Time, context.Capacity, context.Metrics.Traffic);
+        using var connection = new PeerConnection(socket, context.Time, context.Capacity, context.Metrics.Traffic, slot.Remote);
         var session = new PeerSession(connection, slot.Outbound, context, messages, OnEstablished)
         {
             IsFeeler = isFeeler,
@@ -76,6 +76,7 @@ internal sealed class SessionHost(GatewayContext context, SessionRegistry sessio
             var level = cause.Reason == DisconnectReason.SelfConnection ? LogLevel.Debug : LogLevel.Information;   // it is repeated
             context.Log.Disconnected(level, session.Key, SessionMetrics.DirectionOf(slot.Outbound), cause.Reason, cause.Detail);
             if (cause.Fault is { } fault) context.Log.SessionFailed(fault);
+            if (connection.HasProxyHeader) admission.Lasting.AddUnexpectedHeader(connection.Remote.Address);
             var wantsTls = cause.Reason == DisconnectReason.Reconnecting && session.WantsTls;
             if (session.EstablishedAt is not { } established)
                 return new HeldSession(null, session.Peer?.Services ?? default, cause) { WantsTls = wantsTls };
@@ -94,6 +95,7 @@ internal sealed class SessionHost(GatewayContext context, SessionRegistry sessio
         {
             onEstablished?.Invoke(established);
             slot.Establish();
+            if (!established.Outbound) admission.Lasting.Remove(established.Account);
             context.Log.Established(
                 established.Key, SessionMetrics.DirectionOf(established.Outbound), established.Peer!.UserAgent, established.ClaimedHeight);
             if (established.Outbound) reported = ReportWhileConnected(established);
@@ -102,16 +104,17 @@ internal sealed class SessionHost(GatewayContext context, SessionRegistry sessio
     }
 
     /// <summary>
-    /// Adds what it can mean that a dialled peer closes without a word: a node of a private network refuses strangers so.
+    /// Adds what it can mean that a dialled peer closes during the handshake. The protocol has no message for a refusal.
     /// </summary>
     private CloseCause ExplainSilence(PeerSession session, CloseCause cause)
     {
-        var isSilent = session is { Outbound: true, Connection.BytesReceived: 0 } && cause.Reason == DisconnectReason.RemoteClosed;
-        if (!isSilent || context.Membership.Keys.IsEmpty) return cause;
+        if (session is not { Outbound: true, IsEstablished: false } || cause.Reason != DisconnectReason.RemoteClosed) return cause;
+        var detail = "it closed the connection during the handshake: it may be full or have banned this node's address, "
+            + "or its balancer may lead nowhere (ask its operator for bloom status and bloom bans)";
+        if (session.Connection.BytesReceived > 0 || context.Membership.Keys.IsEmpty) return cause with { Detail = detail };
         if (session.Connection.IsEncrypted) Interlocked.Exchange(ref _lastRefused, context.Time.GetTimestamp());
         var key = context.Membership.Credential is { } own ? $"this node's key {own.Key}" : "a key in Bloom:NodeKeyFile";
-        var detail = $"it closed the connection without an answer; if it is private, both nodes need a definition with {key}"
-            + " (bloom network export prints the present one)";
+        detail += $"; if it is private, both nodes need a definition with {key} (bloom network export prints the present one)";
         return cause with { Detail = detail };
     }
 

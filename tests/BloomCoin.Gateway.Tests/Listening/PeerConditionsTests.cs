@@ -212,6 +212,34 @@ public sealed class PeerConditionsTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_peer_that_closes_during_the_handshake_is_reported_with_the_likely_causes()
+    {
+        using var listener = new ScriptedListener();
+        Make(new GatewayOptions { Connect = [listener.EndPoint] });
+        (await listener.Accept()).Dispose();
+        await Eventually.True("the attempt has failed", () => _configured.Missing.Any());
+        Assert.Contains("may be full or have banned this node", Assert.Single(_configured.Missing).Cause.Detail, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_address_that_is_refused_again_and_again_is_named_with_the_rule_and_the_remedy()
+    {
+        var conditions = Make();
+        for (var host = 1; host <= 40; host++) _gateway.Admission.Admit(IPEndPoint.Parse($"10.0.0.{host}:1"))?.Establish();
+        _gateway.Time.Advance(LastingRefusals.Lasting);
+        conditions.Beat();
+        Assert.Empty(_conditions.Active);
+
+        _gateway.Admission.Admit(IPEndPoint.Parse("10.0.0.33:2"))?.Dispose();
+        conditions.Beat();
+        Assert.Matches("^this node keeps refusing 10.0.0.33, because .* share .*Bloom:Gateway:Trusted", TextOf(ConditionKind.PeerUnreachable));
+
+        _gateway.Time.Advance(LastingRefusals.Forgotten);
+        conditions.Beat();
+        Assert.Empty(_conditions.Active);
+    }
+
+    [Fact]
     public async Task A_node_that_is_its_own_seed_misses_nobody()
     {
         var port = ReservedPorts.TakeEndPoint();
@@ -257,7 +285,8 @@ public sealed class PeerConditionsTests : IAsyncDisposable
             _gateway.Context, _gateway.Sessions, host, _gateway.Admission, _gateway.Bans, _gateway.Addresses, settings, ChainParameters.Devnet, new OutboundSettings());
         if (options is not null) _dialling = Task.WhenAll(_configured.Run(_stopping.Token), _outbound.Run(_stopping.Token));
         return new PeerConditions(
-            _gateway.Context, _gateway.Sessions, _gateway.Blocks, _gateway.Votes, _configured, _outbound, _gateway.Bans, _conditions);
+            _gateway.Context, _gateway.Sessions, _gateway.Admission, _gateway.Blocks, _gateway.Votes, _configured, _outbound, _gateway.Bans,
+            _conditions);
     }
 
     private string? TextOf(ConditionKind kind) => _conditions.Active.SingleOrDefault(condition => condition.Kind == kind)?.Text;

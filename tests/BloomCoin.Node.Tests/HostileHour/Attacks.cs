@@ -14,7 +14,7 @@ internal static partial class Attacks
 
     public static readonly IReadOnlyList<Attack> All =
     [
-        Violation("wrong magic", 8, Sends(Frames.WithWrongMagic())),
+        Violation("wrong magic", 8, AfterHandshake(Frames.WithWrongMagic())),
         Violation("wrong checksum", 8, AfterHandshake(Frames.WithWrongChecksum())),
         Violation("length over its cap", 8, Sends(Frames.WithWrongLength())),
         Violation("message before the handshake", 8, Sends(Wire.Frame(new PingMessage(1)))),
