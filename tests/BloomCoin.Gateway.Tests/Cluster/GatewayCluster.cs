@@ -47,6 +47,9 @@ internal sealed class GatewayCluster : IAsyncDisposable
     /// <summary>Runs the computations of the chain's writer.</summary>
     public required HeldCores Cores { get; init; }
 
+    /// <summary>The options for the silos that start next.</summary>
+    public required ConcurrentQueue<GatewayOptions> Waiting { get; init; }
+
     public GatewayEvents Events { get; }
 
     /// <summary>Counts the calls to grains in all silos.</summary>
@@ -56,7 +59,7 @@ internal sealed class GatewayCluster : IAsyncDisposable
     public StoppedClock Time => (StoppedClock)_time;
 
     /// <summary>All gateways, in the order in which their options were passed.</summary>
-    public IReadOnlyList<ClusterGateway> Gateways { get; }
+    public IReadOnlyList<ClusterGateway> Gateways { get; private set; }
 
     /// <summary>The endpoint on which the first gateway accepts peers.</summary>
     public IPEndPoint EndPoint => Gateways[0].EndPoint;
@@ -130,6 +133,17 @@ internal sealed class GatewayCluster : IAsyncDisposable
     public static Task<GatewayCluster> Start(StoppedClock time, params GatewayOptions[] gateways) =>
         StartIn(NewFolder(), time, ChainParameters.Mainnet, gateways, new GossipOptions(), mining: null, outbound: null);
 
+    /// <summary>Starts a silo with one more gateway.</summary>
+    public async Task<ClusterGateway> Add(GatewayOptions options)
+    {
+        Waiting.Enqueue(options);
+        var silo = await Time.RunUntil(_silos.StartAdditionalSiloAsync());
+        var added = new ClusterGateway(silo.ServiceProvider, silo.SiloAddress);
+        (Gateways, Running[_silos]) = ([.. Gateways, added], [.. Running[_silos], added.Sessions]);
+        await Open(added, Time);
+        return added;
+    }
+
     /// <summary>Kills this node's only silo without a shutdown, and starts a new one on the same store.</summary>
     public async Task<GatewayCluster> Kill(GatewayOptions options, OutboundSettings? outbound = null)
     {
@@ -199,6 +213,7 @@ internal sealed class GatewayCluster : IAsyncDisposable
         {
             Network = network,
             Cores = cores,
+            Waiting = waiting,
         };
     }
 

@@ -44,7 +44,13 @@ public sealed class TakeoverTests
         }
 
         var ended = time.GetTimestamp();
-        using var again = await time.RunUntil(peer.AcceptAndEstablish());
+        var accepted = peer.AcceptAndEstablish();
+        await time.RunUntil("the peer is dialled again", async () =>
+        {
+            await cluster.Book.GetStatistics();   // the clock waits for this call, and so runs more slowly on a busy machine
+            return accepted.IsCompleted;
+        });
+        using var again = await accepted;
         Assert.InRange(time.GetElapsedTime(ended), TimeSpan.Zero, Limit);
     }
 
