@@ -63,6 +63,7 @@ check_namespace() {
 # A new database gets a new network: the sealer of an old one would wait for its lost chain.
 create_network() {
     bloom network new "$work/trial" --sealers 1 --coins 1000000 --min-block-time 200ms >/dev/null
+    "$root/deploy/kubernetes/make-passwords" "$work/trial"
     [ ! -d "$folder/network" ] || mv "$folder/network" "$(mktemp -d "$folder/former.XXXXXX")"
     mv "$work/trial" "$folder/network"
 }
@@ -149,7 +150,7 @@ is_tunnel_open() {
 }
 
 # pay URL KEY: pays a coin to a key, and returns when that is final.
-pay() { BLOOM_NODE="$1" await "a payment at $1 is final" bloom pay "$folder/network/treasury.key" "$2" 1 --wait; }
+pay() { BLOOM_NODE="$1" await "a payment at $1 is final" bloom pay "$folder/network/treasury.key" "$2" 1; }
 
 start_cluster() {
     mkdir -p "$folder"
@@ -157,6 +158,9 @@ start_cluster() {
     check_namespace
     check_server
     $has_namespace || create_network
+    [ -s "$folder/network/token" ] || fail "$folder/network has no passwords: see docs/upgrading.md, or begin anew after $pasted_down"
+    BLOOM_TOKEN="$(<"$folder/network/token")"
+    export BLOOM_TOKEN
     render
     [ -n "$image" ] || build_image
     SECONDS=0 has_started=true
@@ -178,7 +182,7 @@ The cluster runs. Open a tunnel to it, and leave that running:
 
   live view   http://127.0.0.1:8080/
   dashboard   http://127.0.0.1:8080/dashboard, with any user name and the password $BLOOM_TOKEN
-  pay         $(quoted "$root/dev" bloom pay "$key" "$key" 1.5 --wait)
+  pay         $(quoted "$root/dev" bloom pay "$key" "$key" 1.5)
               pays yourself; any address can take the place of the second key
   delete it   $pasted_down
 END

@@ -26,10 +26,9 @@ spec:
         - -c
         - |
           until [ -e copied ]; do sleep 1; done
+          export BLOOM_TOKEN="$(cat token)"
           exec dotnet BloomCoin.Crowd/bin/Release/net10.0/BloomCoin.Crowd.dll pay http://http treasury.key 20
       env:
-        - name: BLOOM_TOKEN
-          value: bloomcoin-local-only
         - name: Bloom__Client__Gateways__0
           value: silos:30000
       resources:

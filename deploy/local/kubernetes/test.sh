@@ -45,7 +45,7 @@ start_customers() {
     has_customers=true
     kube create --filename "$root/deploy/local/kubernetes/customers.yaml" >/dev/null
     await "pod/customers is ready" kube wait pod/customers --for condition=Ready --timeout 5m
-    tar -c -f - -C "$root/src" BloomCoin.{Crowd,Client.Sample}/$built -C "$folder/network" treasury.key |
+    tar -c -f - -C "$root/src" BloomCoin.{Crowd,Client.Sample}/$built -C "$folder/network" treasury.key token |
         kube exec --stdin customers -- sh -c 'tar -x -f - && touch copied'
     payments_go_on
 }

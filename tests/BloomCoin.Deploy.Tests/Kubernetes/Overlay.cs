@@ -76,6 +76,7 @@ internal sealed class Overlay
     {
         using var folder = new RepositoryCopy();
         GuidePage.Kubernetes.Bloom("network new", folder.Root);
+        GuidePage.Run(RepositoryFile.Path("deploy/kubernetes/make-passwords"), [folder.Path("deploy/kubernetes/overlays/local/network")]);
         GuidePage.Azure.Bloom("network new", folder.Root, ("\"$(out peerAddress):8333\"", "203.0.113.1:8333"));
         return Directory.GetFiles(folder.Root, "*", SearchOption.AllDirectories)
             .ToDictionary(file => Path.GetRelativePath(folder.Root, file), File.ReadAllText, StringComparer.Ordinal);

@@ -62,6 +62,19 @@ public sealed class PageTests
                 }
 
                 break;
+            case ["deploy/kubernetes/make-passwords", var network]:
+                using (var copy = Overlay.CopyWithNetworks())
+                {
+                    var token = copy.Path($"{network}/token");
+                    var first = File.ReadAllText(token);
+                    GuidePage.Run(RepositoryFile.Path("deploy/kubernetes/make-passwords"), [copy.Path(network)]);
+                    Assert.Equal(first, File.ReadAllText(token));
+                    File.Delete(token);
+                    GuidePage.Run(RepositoryFile.Path("deploy/kubernetes/make-passwords"), [copy.Path(network)]);
+                    Assert.Matches($"^(?!{first})[0-9a-f]{{48}}$", File.ReadAllText(token));
+                }
+
+                break;
             case ["docker", "build", "-t", var built, "."]:
                 Assert.All(Images, image => Assert.Equal(built, image));
                 break;
@@ -150,7 +163,9 @@ public sealed class PageTests
     public void Both_pages_lead_to_the_dashboard_with_its_password_and_to_a_client_application()
     {
         var silo = new PodEnvironment(Local, "pod", "10.0.0.1", new Dictionary<string, string>()).Variables(Local.Silos.First().Silo);
-        Assert.Contains($"the password: `{silo["Bloom__Http__Token"]}`", GuidePage.Kubernetes.Text.ReplaceLineEndings(" "));
+        using var copy = Overlay.CopyWithNetworks();
+        Assert.Equal(File.ReadAllText(copy.Path("deploy/kubernetes/overlays/local/network/token")), silo["Bloom__Http__Token"]);
+        Assert.Contains("`overlays/local` has it in `network/token`", GuidePage.Kubernetes.Text);
         var secret = Overlay.Aks.Manifests.Silos.First().Silo.Env.Single(variable => variable.Name == "Bloom__Http__Token");
         Assert.Contains($"show --vault-name \"$(out keyVaultName)\" --name {secret.ValueFrom.SecretKeyRef.Key} ", GuidePage.Azure.Text);
         Assert.All([GuidePage.Kubernetes, GuidePage.Azure], page =>

@@ -1,5 +1,5 @@
 # A cluster for kind, minikube or similar, with its own PostgreSQL. It is the only sealer of the network in the folder network, which bloom network
-# new creates: see deploy/kubernetes/README.md. The passwords are public: do not expose it.
+# new creates, and to which make-passwords adds the passwords: see deploy/kubernetes/README.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: bloomcoin
@@ -19,12 +19,12 @@ secretGenerator:
     files:
       - sealer.key=network/sealer-1.key
   - name: bloomcoin-secrets
-    literals:
-      - postgres-connection-string=Host=postgres;Port=5432;Database=bloomcoin;Username=bloomcoin;Password=bloomcoin;Maximum Pool Size=30
-      - dashboard-token=bloomcoin-local-only
+    files:
+      - network/postgres-connection-string
+      - dashboard-token=network/token
   - name: postgres
-    literals:
-      - password=bloomcoin
+    files:
+      - password=network/postgres-password
 images:
   - name: bloomcoin
     newTag: dev
