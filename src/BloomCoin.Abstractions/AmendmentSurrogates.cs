@@ -4,13 +4,13 @@ namespace BloomCoin.Abstractions;
 
 /// <summary>The serialized form of <see cref="Amendment"/>.</summary>
 [GenerateSerializer, Alias("amendment.v1")]
-public struct AmendmentSurrogate
+internal struct AmendmentSurrogate
 {
     [Id(0)] public byte[] Bytes { get; set; }
 }
 
 [RegisterConverter]
-public sealed class AmendmentConverter : IConverter<Amendment, AmendmentSurrogate>
+internal sealed class AmendmentConverter : IConverter<Amendment, AmendmentSurrogate>
 {
     public Amendment ConvertFromSurrogate(in AmendmentSurrogate surrogate) => Amendment.Read(surrogate.Bytes);
 
@@ -19,13 +19,13 @@ public sealed class AmendmentConverter : IConverter<Amendment, AmendmentSurrogat
 
 /// <summary>The serialized form of <see cref="Proposal"/>.</summary>
 [GenerateSerializer, Alias("amendment.proposal.v1")]
-public struct ProposalSurrogate
+internal struct ProposalSurrogate
 {
     [Id(0)] public byte[] Bytes { get; set; }
 }
 
 [RegisterConverter]
-public sealed class ProposalConverter : IConverter<Proposal, ProposalSurrogate>
+internal sealed class ProposalConverter : IConverter<Proposal, ProposalSurrogate>
 {
     public Proposal ConvertFromSurrogate(in ProposalSurrogate surrogate) => Proposal.Read(surrogate.Bytes);
 
@@ -34,13 +34,13 @@ public sealed class ProposalConverter : IConverter<Proposal, ProposalSurrogate>
 
 /// <summary>The serialized form of <see cref="AmendmentProof"/>.</summary>
 [GenerateSerializer, Alias("amendment.proof.v1")]
-public struct AmendmentProofSurrogate
+internal struct AmendmentProofSurrogate
 {
     [Id(0)] public byte[] Bytes { get; set; }
 }
 
 [RegisterConverter]
-public sealed class AmendmentProofConverter : IConverter<AmendmentProof, AmendmentProofSurrogate>
+internal sealed class AmendmentProofConverter : IConverter<AmendmentProof, AmendmentProofSurrogate>
 {
     public AmendmentProof ConvertFromSurrogate(in AmendmentProofSurrogate surrogate) => AmendmentProof.Read(surrogate.Bytes);
 

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using BloomCoin.Chain;
 
 namespace BloomCoin.Abstractions;
@@ -5,7 +6,7 @@ namespace BloomCoin.Abstractions;
 /// <summary>
 /// Several blocks in one blob, each with its length as a little-endian u32 before it. A .blocks file has the same layout.
 /// </summary>
-[GenerateSerializer, Immutable, SuppressReferenceTracking, Alias("block.batch.v1")]
+[GenerateSerializer, Immutable, SuppressReferenceTracking, Alias("block.batch.v1"), EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BlockBatch([property: Id(0)] byte[] Blob)
 {
     /// <summary>Bytes of the length before each block.</summary>
@@ -25,6 +26,7 @@ public sealed record BlockBatch([property: Id(0)] byte[] Blob)
 }
 
 /// <summary>Builds a <see cref="BlockBatch"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BlockBatchBuilder
 {
     private readonly LengthPrefixedWriter _blob = new();

@@ -6,13 +6,13 @@ namespace BloomCoin.Abstractions;
 /// The serialized form of <see cref="Hash256"/>. BloomCoin.Chain does not reference Orleans, so its types need surrogates.
 /// </summary>
 [GenerateSerializer, Alias("hash256.v1")]
-public struct Hash256Surrogate
+internal struct Hash256Surrogate
 {
     [Id(0)] public byte[] Bytes { get; set; }
 }
 
 [RegisterConverter]
-public sealed class Hash256Converter : IConverter<Hash256, Hash256Surrogate>
+internal sealed class Hash256Converter : IConverter<Hash256, Hash256Surrogate>
 {
     public Hash256 ConvertFromSurrogate(in Hash256Surrogate surrogate) => new(surrogate.Bytes);
 
@@ -20,13 +20,13 @@ public sealed class Hash256Converter : IConverter<Hash256, Hash256Surrogate>
 }
 
 [GenerateSerializer, Alias("chain.work.v1")]
-public struct ChainWorkSurrogate
+internal struct ChainWorkSurrogate
 {
     [Id(0)] public byte[] BigEndian { get; set; }
 }
 
 [RegisterConverter]
-public sealed class ChainWorkConverter : IConverter<ChainWork, ChainWorkSurrogate>
+internal sealed class ChainWorkConverter : IConverter<ChainWork, ChainWorkSurrogate>
 {
     public ChainWork ConvertFromSurrogate(in ChainWorkSurrogate surrogate) => ChainWork.FromBytes(surrogate.BigEndian);
 
@@ -34,7 +34,7 @@ public sealed class ChainWorkConverter : IConverter<ChainWork, ChainWorkSurrogat
 }
 
 [GenerateSerializer, Alias("chain.tip.v1")]
-public struct ChainTipSurrogate
+internal struct ChainTipSurrogate
 {
     [Id(0)] public Hash256 Hash { get; set; }
     [Id(1)] public int Height { get; set; }
@@ -42,7 +42,7 @@ public struct ChainTipSurrogate
 }
 
 [RegisterConverter]
-public sealed class ChainTipConverter : IConverter<ChainTip, ChainTipSurrogate>
+internal sealed class ChainTipConverter : IConverter<ChainTip, ChainTipSurrogate>
 {
     public ChainTip ConvertFromSurrogate(in ChainTipSurrogate surrogate) => new(surrogate.Hash, surrogate.Height, surrogate.Work);
 
@@ -50,14 +50,14 @@ public sealed class ChainTipConverter : IConverter<ChainTip, ChainTipSurrogate>
 }
 
 [GenerateSerializer, Alias("outpoint.v1")]
-public struct OutPointSurrogate
+internal struct OutPointSurrogate
 {
     [Id(0)] public Hash256 TxId { get; set; }
     [Id(1)] public uint Index { get; set; }
 }
 
 [RegisterConverter]
-public sealed class OutPointConverter : IConverter<OutPoint, OutPointSurrogate>
+internal sealed class OutPointConverter : IConverter<OutPoint, OutPointSurrogate>
 {
     public OutPoint ConvertFromSurrogate(in OutPointSurrogate surrogate) => new(surrogate.TxId, surrogate.Index);
 

@@ -1,9 +1,11 @@
+using System.ComponentModel;
+
 namespace BloomCoin.Abstractions;
 
 /// <summary>The network for which a client's call is meant. It travels in Orleans' request context.</summary>
 /// <remarks>It has a type of its own, so that a silo which would not check it cannot read the call at all.</remarks>
 /// <param name="Genesis">The genesis hash, or its first digits.</param>
-[GenerateSerializer, Immutable, SuppressReferenceTracking, Alias("network.expected.v1")]
+[GenerateSerializer, Immutable, SuppressReferenceTracking, Alias("network.expected.v1"), EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ExpectedNetwork([property: Id(0)] string Genesis)
 {
     /// <summary>The key in the request context.</summary>
@@ -16,7 +18,7 @@ public sealed record ExpectedNetwork([property: Id(0)] string Genesis)
 /// <param name="Name">The network's name.</param>
 /// <param name="Genesis">The hash of its genesis block.</param>
 /// <param name="Address">The silo's address for clients.</param>
-[GenerateSerializer, Immutable, Alias("network.silo.v1")]
+[GenerateSerializer, Immutable, Alias("network.silo.v1"), EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SiloNetwork([property: Id(0)] string Name, [property: Id(1)] string Genesis, [property: Id(2)] string Address)
 {
     public override string ToString() => $"{Name} ({Genesis}) at {Address}";

@@ -5,13 +5,13 @@ namespace BloomCoin.Abstractions;
 
 /// <summary>The serialized form of <see cref="VoteSet"/>: the payload of VOTES.</summary>
 [GenerateSerializer, Alias("votes.v1")]
-public struct VoteSetSurrogate
+internal struct VoteSetSurrogate
 {
     [Id(0)] public byte[] Payload { get; set; }
 }
 
 [RegisterConverter]
-public sealed class VoteSetConverter : IConverter<VoteSet, VoteSetSurrogate>
+internal sealed class VoteSetConverter : IConverter<VoteSet, VoteSetSurrogate>
 {
     public VoteSet ConvertFromSurrogate(in VoteSetSurrogate surrogate) => VoteSet.Read(surrogate.Payload);
 
@@ -20,7 +20,7 @@ public sealed class VoteSetConverter : IConverter<VoteSet, VoteSetSurrogate>
 
 /// <summary>The serialized form of <see cref="VoteScope"/>. Without a final list, its quorum is 0.</summary>
 [GenerateSerializer, Alias("votes.scope.v1")]
-public struct VoteScopeSurrogate
+internal struct VoteScopeSurrogate
 {
     [Id(0)] public int FinalHeight { get; set; }
     [Id(1)] public Hash256 FinalBlock { get; set; }
@@ -31,7 +31,7 @@ public struct VoteScopeSurrogate
 }
 
 [RegisterConverter]
-public sealed class VoteScopeConverter : IConverter<VoteScope, VoteScopeSurrogate>
+internal sealed class VoteScopeConverter : IConverter<VoteScope, VoteScopeSurrogate>
 {
     public VoteScope ConvertFromSurrogate(in VoteScopeSurrogate surrogate) => new(
         surrogate.FinalHeight,

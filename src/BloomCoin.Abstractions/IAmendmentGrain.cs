@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
 
@@ -5,7 +6,7 @@ namespace BloomCoin.Abstractions;
 
 /// <summary>Collects the approvals of amendments, gives this node's own, and adopts amendments (spec/amendments.md). Key: 0.</summary>
 /// <remarks>It is the same activation as <see cref="IChainGrain"/>. It pushes new approvals to the gateways with the votes.</remarks>
-[Alias("amendments.v1")]
+[Alias("amendments.v1"), EditorBrowsable(EditorBrowsableState.Never)]
 public interface IAmendmentGrain : IGrainWithIntegerKey
 {
     /// <summary>Returns the present definition and the open proposals.</summary>
@@ -37,7 +38,7 @@ public interface IAmendmentGrain : IGrainWithIntegerKey
 /// <param name="Adopted">The amendments of the definition, oldest first.</param>
 /// <param name="Key">The key of this node's sealer; null if it has none.</param>
 /// <param name="Obstacle">Why this node approves nothing now; null if it can.</param>
-[GenerateSerializer, Immutable, Alias("amendments.view.v1")]
+[GenerateSerializer, Immutable, Alias("amendments.view.v1"), EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AmendmentView(
     [property: Id(0)] string? Definition, [property: Id(1)] Proposal[] Open, [property: Id(2)] AmendmentProof[] Adopted,
     [property: Id(3)] Hash256? Key, [property: Id(4)] string? Obstacle)
@@ -54,7 +55,7 @@ public sealed record AmendmentView(
 /// <summary>The result of an approval.</summary>
 /// <param name="Proposal">The amendment with all approvals that the node knows; null if it is refused.</param>
 /// <param name="Refusal">Why the node has not approved; null if it has.</param>
-[GenerateSerializer, Immutable, Alias("amendments.approval.v1")]
+[GenerateSerializer, Immutable, Alias("amendments.approval.v1"), EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ApprovalReport([property: Id(0)] Proposal? Proposal, [property: Id(1)] string? Refusal)
 {
     /// <summary>The refusal that the HTTP API answers with 503. Silos recognise the refusal by its text, so the text must stay.</summary>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace BloomCoin.Abstractions;
 
 /// <summary>
@@ -8,7 +10,7 @@ namespace BloomCoin.Abstractions;
 /// Called once per ban, and by every gateway every two seconds. Holds at most <see cref="Limit"/> bans, because an attacker with a large
 /// IPv6 network can get any number of addresses banned. When the list is full, the automatic ban that expires first is removed.
 /// </remarks>
-[Alias("bans.v1")]
+[Alias("bans.v1"), EditorBrowsable(EditorBrowsableState.Never)]
 public interface IBanListGrain : IGrainWithStringKey
 {
     /// <summary>The most bans in the list.</summary>
@@ -46,7 +48,7 @@ public interface IBanListGrain : IGrainWithStringKey
 /// <summary>A version of the ban list.</summary>
 /// <param name="Epoch">Identifies the grain's activation. Numbers of different activations are not comparable.</param>
 /// <param name="Number">Increases by one with every change.</param>
-[GenerateSerializer, Immutable, Alias("bans.version.v1")]
+[GenerateSerializer, Immutable, Alias("bans.version.v1"), EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BanVersion([property: Id(0)] Guid Epoch, [property: Id(1)] long Number);
 
 /// <summary>The whole ban list, or one change of it.</summary>
@@ -54,6 +56,6 @@ public sealed record BanVersion([property: Id(0)] Guid Epoch, [property: Id(1)] 
 /// <param name="IsWhole">True for the whole list. A change can be applied only to the version directly before it.</param>
 /// <param name="Bans">All bans, or the added ones.</param>
 /// <param name="Lifted">Addresses whose ban was removed before it expired.</param>
-[GenerateSerializer, Immutable, SuppressReferenceTracking, Alias("bans.news.v1")]
+[GenerateSerializer, Immutable, SuppressReferenceTracking, Alias("bans.news.v1"), EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BanNews(
     [property: Id(0)] BanVersion Version, [property: Id(1)] bool IsWhole, [property: Id(2)] AddressBan[] Bans, [property: Id(3)] string[] Lifted);

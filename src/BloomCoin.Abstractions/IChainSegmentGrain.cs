@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using BloomCoin.Chain;
 
 namespace BloomCoin.Abstractions;
@@ -20,11 +21,11 @@ public interface IChainSegmentGrain : IGrainWithIntegerKey
     Task<HeaderRange> GetHeaders(int start, int count);
 
     /// <summary>Returns blocks of this segment by hash, in the order given.</summary>
-    [Alias("blocks"), Needs(Right.Read)]
+    [Alias("blocks"), Needs(Right.Read), EditorBrowsable(EditorBrowsableState.Never)]
     Task<BlockAnswer> GetBlocks(BlockRequest request);
 
     /// <summary>Drops cached blocks from a height on, because the best chain has changed there.</summary>
-    [Alias("invalidate"), Needs(Right.Operate)]
+    [Alias("invalidate"), Needs(Right.Operate), EditorBrowsable(EditorBrowsableState.Never)]
     Task Invalidate(int fromHeight);
 }
 
@@ -32,7 +33,7 @@ public interface IChainSegmentGrain : IGrainWithIntegerKey
 /// Finds blocks of any branch by hash. A stateless worker on the caller's silo. It reads blocks of the best chain from
 /// <see cref="IChainSegmentGrain"/>.
 /// </summary>
-[Alias("block.reader.v1")]
+[Alias("block.reader.v1"), EditorBrowsable(EditorBrowsableState.Never)]
 public interface IBlockReaderGrain : IGrainWithIntegerKey
 {
     /// <summary>
@@ -46,7 +47,7 @@ public interface IBlockReaderGrain : IGrainWithIntegerKey
 /// <summary>A request for blocks.</summary>
 /// <param name="Hashes">1 to 500 hashes of 32 bytes.</param>
 /// <param name="MaxBytes">The answer ends with the block that reaches this number of bytes.</param>
-[GenerateSerializer, Immutable, SuppressReferenceTracking, Alias("block.request.v1")]
+[GenerateSerializer, Immutable, SuppressReferenceTracking, Alias("block.request.v1"), EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BlockRequest([property: Id(0)] byte[] Hashes, [property: Id(1)] int MaxBytes)
 {
     public int Count => Hashes.Length / Hash256.Length;
@@ -60,5 +61,5 @@ public sealed record BlockRequest([property: Id(0)] byte[] Hashes, [property: Id
 /// <param name="Found">The blocks, in the order of the request.</param>
 /// <param name="Answered">The number of hashes, from the start of the request, that this answer covers.</param>
 /// <param name="Missing">The covered hashes that are unknown, 32 bytes each.</param>
-[GenerateSerializer, Immutable, SuppressReferenceTracking, Alias("block.answer.v1")]
+[GenerateSerializer, Immutable, SuppressReferenceTracking, Alias("block.answer.v1"), EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BlockAnswer([property: Id(0)] BlockBatch Found, [property: Id(1)] int Answered, [property: Id(2)] byte[] Missing);

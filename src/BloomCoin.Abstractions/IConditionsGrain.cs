@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace BloomCoin.Abstractions;
 
 /// <summary>Exchanges between the silos what an operator must know about each of them. Key: <see cref="Key"/>. Stays active while silos report.</summary>
@@ -6,7 +8,7 @@ namespace BloomCoin.Abstractions;
 /// reported for 10 s or is dead.
 /// </remarks>
 [Alias("conditions.v1"), SilosOnly]
-public interface IConditionsGrain : IGrainWithStringKey
+internal interface IConditionsGrain : IGrainWithStringKey
 {
     /// <summary>The key of the only grain.</summary>
     const string Key = "conditions";
@@ -20,17 +22,17 @@ public interface IConditionsGrain : IGrainWithStringKey
 /// <param name="Silo">The silo.</param>
 /// <param name="Name">The silo's name.</param>
 /// <param name="Conditions">Its conditions.</param>
-[GenerateSerializer, Immutable, Alias("conditions.silo.v1")]
+[GenerateSerializer, Immutable, Alias("conditions.silo.v1"), EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SiloReport([property: Id(0)] SiloAddress Silo, [property: Id(1)] string Name, [property: Id(2)] ReportedCondition[] Conditions);
 
 /// <summary>A condition of a silo.</summary>
 /// <param name="Kind">The number of its kind. A silo of a later version can have kinds that others do not know.</param>
 /// <param name="Text">The cause and what to do, in one line.</param>
-[GenerateSerializer, Immutable, Alias("conditions.condition.v1")]
+[GenerateSerializer, Immutable, Alias("conditions.condition.v1"), EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReportedCondition([property: Id(0)] int Kind, [property: Id(1)] string Text);
 
 /// <summary>The last reports of all live silos.</summary>
 /// <param name="Silos">The reports.</param>
 /// <param name="IsSettled">False while the activation is so young that some silos may not have reported yet.</param>
 [GenerateSerializer, Immutable, Alias("conditions.node.v1")]
-public sealed record NodeReport([property: Id(0)] SiloReport[] Silos, [property: Id(1)] bool IsSettled);
+internal sealed record NodeReport([property: Id(0)] SiloReport[] Silos, [property: Id(1)] bool IsSettled);

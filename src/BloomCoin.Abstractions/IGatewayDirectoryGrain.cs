@@ -9,7 +9,7 @@ namespace BloomCoin.Abstractions;
 /// report contains the complete state of a gateway. A gateway is removed when it has not reported for 10 s or its silo is dead.
 /// </remarks>
 [Alias("gateway.directory.v1")]
-public interface IGatewayDirectoryGrain : IGrainWithStringKey
+internal interface IGatewayDirectoryGrain : IGrainWithStringKey
 {
     /// <summary>The key of the only grain.</summary>
     const string Key = "gateways";
@@ -38,7 +38,7 @@ public interface IGatewayDirectoryGrain : IGrainWithStringKey
 /// <param name="Connections">The number of its connections, inbound and outbound.</param>
 /// <param name="Networks">The networks that have at least a hundredth of its connections. At most 256 are used.</param>
 [GenerateSerializer, Immutable, Alias("gateway.report.v1")]
-public sealed record GatewayReport(
+internal sealed record GatewayReport(
     [property: Id(0)] SiloAddress Gateway,
     [property: Id(1)] ulong Nonce,
     [property: Id(2)] string[] Addresses,
@@ -66,7 +66,7 @@ public sealed record GatewayReport(
 /// <param name="Network">The key of the /16 or IPv6 /32, as NetworkGroup computes it; never 0.</param>
 /// <param name="Connections">The number of connections.</param>
 [GenerateSerializer, Immutable, Alias("gateway.network.v1")]
-public readonly record struct NetworkCount([property: Id(0)] ulong Network, [property: Id(1)] int Connections);
+internal readonly record struct NetworkCount([property: Id(0)] ulong Network, [property: Id(1)] int Connections);
 
 /// <summary>The state of the cluster, as sent to one gateway.</summary>
 /// <param name="Activation">Identifies the directory's activation.</param>
@@ -82,7 +82,7 @@ public readonly record struct NetworkCount([property: Id(0)] ulong Network, [pro
 /// them (spec/wire-protocol 6.5).
 /// </param>
 [GenerateSerializer, Immutable, Alias("gateway.cluster.v1")]
-public sealed record ClusterView(
+internal sealed record ClusterView(
     [property: Id(0)] Guid Activation,
     [property: Id(1)] long Sequence,
     [property: Id(2)] bool IsSettled,

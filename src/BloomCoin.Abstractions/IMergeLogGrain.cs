@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace BloomCoin.Abstractions;
 
 /// <summary>
@@ -7,7 +9,7 @@ namespace BloomCoin.Abstractions;
 /// Only readers call it, once for each answer. While a reader waits, the grain asks each <see cref="IPhaseHeightGrain"/> once, for all
 /// readers together. Merges are no <see cref="NodeEvent"/>, because running readers of events could not deserialize a new kind.
 /// </remarks>
-[Alias("merges.v1")]
+[Alias("merges.v1"), EditorBrowsable(EditorBrowsableState.Never)]
 public interface IMergeLogGrain : IGrainWithStringKey
 {
     /// <summary>The key of the only grain.</summary>

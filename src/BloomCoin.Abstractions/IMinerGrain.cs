@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.InteropServices;
 using System.Text.Json.Serialization;
 using BloomCoin.Chain;
@@ -10,7 +11,7 @@ namespace BloomCoin.Abstractions;
 /// Each silo with mining enabled calls <see cref="Mine"/> every few seconds. This activates the miner on another silo when its own dies.
 /// The phase grain of its height calls it when the merged coherence crosses a threshold.
 /// </remarks>
-[Alias("miner.v1")]
+[Alias("miner.v1"), EditorBrowsable(EditorBrowsableState.Never)]
 public interface IMinerGrain : IGrainWithStringKey
 {
     /// <summary>Starts mining or continues it. The miner stops 30 s after the last call.</summary>
@@ -34,6 +35,7 @@ public interface IMinerGrain : IGrainWithStringKey
 }
 
 /// <summary>Creates the keys of miner grains.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class MinerName
 {
     /// <summary>Returns "miner:" + number. Grain storage would read a key without the prefix as a number.</summary>

@@ -1,7 +1,9 @@
+using System.ComponentModel;
+
 namespace BloomCoin.Abstractions;
 
 /// <summary>Peers and scores in pages. The same stateless worker as <see cref="IPeersGrain"/>. Key: 0.</summary>
-[Alias("peer.pages.v1")]
+[Alias("peer.pages.v1"), EditorBrowsable(EditorBrowsableState.Never)]
 public interface IPeerPagesGrain : IGrainWithIntegerKey
 {
     /// <summary>Returns the peers that follow the first <paramref name="offset"/> ones in an order.</summary>

@@ -4,7 +4,7 @@ namespace BloomCoin.Abstractions;
 
 /// <summary>Finds connected peers. The same stateless worker as <see cref="IPeersGrain"/>. Key: 0.</summary>
 [Alias("peer.search.v1")]
-public interface IPeerSearchGrain : IGrainWithIntegerKey
+internal interface IPeerSearchGrain : IGrainWithIntegerKey
 {
     /// <summary>Returns a page of the peers that match a filter. <see cref="PeerList.Total"/> is the number of all matches.</summary>
     [Alias("find"), Needs(Right.Read)]
@@ -13,7 +13,7 @@ public interface IPeerSearchGrain : IGrainWithIntegerKey
 
 /// <summary>Selects the peers that meet all conditions that are set.</summary>
 [GenerateSerializer, Immutable, Alias("peers.filter.v1")]
-public sealed record PeerFilter
+internal sealed record PeerFilter
 {
     /// <summary>A part of the user agent, in any case. With <see cref="SearchesAddresses"/>, also a part of the address.</summary>
     [Id(0)]

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Orleans.Concurrency;
 
 namespace BloomCoin.Abstractions;
@@ -18,14 +19,14 @@ public interface IPhaseHeightGrain : IGrainWithIntegerKey
     /// Replaces the sum of the calling silo, and returns the new merge, which has no contributors if none of the height's
     /// contributions counts.
     /// </summary>
-    [Alias("contribute"), Needs(Right.Operate)]
+    [Alias("contribute"), Needs(Right.Operate), EditorBrowsable(EditorBrowsableState.Never)]
     Task<MergedPhases?> Contribute(PhaseUpdate update);
 
     /// <summary>Adds the phases of a miner of this node. The miner is notified when the merged coherence crosses a threshold.</summary>
     /// <param name="miner">The key of the miner's grain.</param>
     /// <param name="coherence">The order parameter of its phases.</param>
     /// <param name="phases">The phases, encoded as in a PHASE message with 126 bytes.</param>
-    [Alias("contribute-own"), Needs(Right.Operate)]
+    [Alias("contribute-own"), Needs(Right.Operate), EditorBrowsable(EditorBrowsableState.Never)]
     Task<MergedPhases> ContributeOwn(string miner, float coherence, byte[] phases);
 
     /// <summary>Returns the merge; null if no contribution counts.</summary>

@@ -6,7 +6,7 @@ namespace BloomCoin.Abstractions;
 /// </summary>
 /// <remarks>Called once per batch of a gateway, which has at most 100 contributions and is sent after at most 100 ms.</remarks>
 [Alias("phase.merge.v1")]
-public interface IPhaseMergeGrain : IGrainWithIntegerKey
+internal interface IPhaseMergeGrain : IGrainWithIntegerKey
 {
     /// <summary>
     /// Verifies the claimed coherences, merges the valid contributions and returns the verdicts. The caller may reuse the blob when the

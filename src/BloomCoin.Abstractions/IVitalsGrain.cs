@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using BloomCoin.Chain;
 
 namespace BloomCoin.Abstractions;
@@ -6,7 +7,7 @@ namespace BloomCoin.Abstractions;
 /// <remarks>
 /// It is the same activation as <see cref="IChainGrain"/>. Each silo calls it once a second while its live view is open.
 /// </remarks>
-[Alias("vitals.v1")]
+[Alias("vitals.v1"), EditorBrowsable(EditorBrowsableState.Never)]
 public interface IVitalsGrain : IGrainWithIntegerKey
 {
     /// <summary>Returns the figures. Never waits for the store.</summary>
@@ -20,7 +21,7 @@ public interface IVitalsGrain : IGrainWithIntegerKey
 /// <param name="StoreSize">The size of the database in bytes.</param>
 /// <param name="StoreFree">The bytes by which it can still grow.</param>
 /// <param name="StoreGrowth">The bytes by which it grows in a day.</param>
-[GenerateSerializer, Immutable, Alias("vitals.view.v1")]
+[GenerateSerializer, Immutable, Alias("vitals.view.v1"), EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Vitals(
     [property: Id(0)] TimeSpan? TimeUntilFinal, [property: Id(1)] SealerVitals[] Sealers,
     [property: Id(2)] long? StoreSize, [property: Id(3)] long? StoreFree, [property: Id(4)] long? StoreGrowth)
@@ -42,7 +43,7 @@ public sealed record Vitals(
 /// <param name="Length">How long it has lasted.</param>
 /// <param name="Blocks">The number of new blocks.</param>
 /// <param name="Payments">The number of transactions that have become final, without rewards.</param>
-[GenerateSerializer, Immutable, Alias("vitals.period.v1")]
+[GenerateSerializer, Immutable, Alias("vitals.period.v1"), EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FlowPeriod(
     [property: Id(0)] DateTimeOffset Start, [property: Id(1)] TimeSpan Length,
     [property: Id(2)] int Blocks, [property: Id(3)] int Payments)
@@ -65,7 +66,7 @@ public sealed record FlowPeriod(
 /// <param name="LastTime">The timestamp of that block.</param>
 /// <param name="VoteDelay">The median time from storing a block until the sealer's first vote for it arrives.</param>
 /// <param name="Missed">The share of the blocks that became final before any vote of the sealer had arrived, from 0 to 1.</param>
-[GenerateSerializer, Immutable, Alias("vitals.sealer.v1")]
+[GenerateSerializer, Immutable, Alias("vitals.sealer.v1"), EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SealerVitals(
     [property: Id(0)] Hash256 Key, [property: Id(1)] int? LastHeight, [property: Id(2)] DateTimeOffset? LastTime,
     [property: Id(3)] TimeSpan? VoteDelay, [property: Id(4)] double? Missed);

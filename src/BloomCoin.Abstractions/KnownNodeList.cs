@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using BloomCoin.Chain;
 
 namespace BloomCoin.Abstractions;
@@ -5,13 +6,13 @@ namespace BloomCoin.Abstractions;
 /// <summary>The nodes for which a sealer on a node's store waits after a restore (spec/finality 4.3).</summary>
 /// <param name="Nodes">The configured peers and seeds without a record, and then the recorded nodes, oldest first.</param>
 /// <param name="IsFull">Whether the list has no room, and so may lack nodes.</param>
-[GenerateSerializer, Immutable, Alias("finality.known-list.v1")]
+[GenerateSerializer, Immutable, Alias("finality.known-list.v1"), EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record KnownNodeList([property: Id(0)] KnownNodeEntry[] Nodes, [property: Id(1)] bool IsFull);
 
 /// <summary>One entry of a <see cref="KnownNodeList"/>.</summary>
 /// <param name="Name">Its name in the status, by which it can be forgotten or declared lost.</param>
 /// <param name="IsConnected">Whether it is connected now.</param>
-[GenerateSerializer, Immutable, Alias("finality.known-node.v1")]
+[GenerateSerializer, Immutable, Alias("finality.known-node.v1"), EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record KnownNodeEntry([property: Id(0)] string Name, [property: Id(1)] bool IsConnected)
 {
     /// <summary>Its node ID; null if it has proved none.</summary>
@@ -46,5 +47,5 @@ public sealed record KnownNodeEntry([property: Id(0)] string Name, [property: Id
 /// <summary>The result of <see cref="IFinalityGrain.ForgetNodes"/>.</summary>
 /// <param name="Forgotten">The names of the dropped nodes.</param>
 /// <param name="Refusal">Why no node was dropped; null if some were.</param>
-[GenerateSerializer, Immutable, Alias("finality.forgotten.v1")]
+[GenerateSerializer, Immutable, Alias("finality.forgotten.v1"), EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ForgetReport([property: Id(0)] string[] Forgotten, [property: Id(1)] string? Refusal);

@@ -9,7 +9,7 @@ namespace BloomCoin.Abstractions;
 /// layout.
 /// </summary>
 /// <remarks>Grain calls pass such blobs because Orleans needs ten times longer to serialize a collection of arrays.</remarks>
-public static class LengthPrefixed
+internal static class LengthPrefixed
 {
     /// <summary>Bytes of the length before each string.</summary>
     public const int PrefixLength = sizeof(uint);
@@ -41,7 +41,7 @@ public static class LengthPrefixed
 }
 
 /// <summary>Writes byte strings into a blob for <see cref="LengthPrefixed"/>.</summary>
-public sealed class LengthPrefixedWriter
+internal sealed class LengthPrefixedWriter
 {
     private ArrayBufferWriter<byte> _blob = new();
 

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace BloomCoin.Abstractions;
 
 /// <summary>What a caller may do (spec/members 5). Each right includes the one before, and so does its value.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum Right
 {
     /// <summary>Query the node.</summary>
@@ -14,7 +17,7 @@ public enum Right
 }
 
 /// <summary>The right that a client needs for a method of a grain. Without it, the call throws UnauthorizedAccessException.</summary>
-[AttributeUsage(AttributeTargets.Method)]
+[AttributeUsage(AttributeTargets.Method), EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NeedsAttribute(Right right) : Attribute
 {
     /// <summary>The key of a client's token in Orleans' request context.</summary>
@@ -24,5 +27,5 @@ public sealed class NeedsAttribute(Right right) : Attribute
 }
 
 /// <summary>Marks a method, or all methods of an interface, that no client may call.</summary>
-[AttributeUsage(AttributeTargets.Method | AttributeTargets.Interface)]
+[AttributeUsage(AttributeTargets.Method | AttributeTargets.Interface), EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SilosOnlyAttribute : Attribute;

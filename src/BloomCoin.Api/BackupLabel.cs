@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
@@ -8,6 +9,7 @@ namespace BloomCoin.Api;
 /// <remarks>The checksum covers everything before its own digits. deploy/postgresql/backup writes the same line after a dump.</remarks>
 /// <param name="Genesis">The genesis hash of the network.</param>
 /// <param name="Height">The height of the tip.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BackupLabel(string Genesis, int Height)
 {
     private const string Name = "bloomcoin-backup";

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization;
 using BloomCoin.Chain.Rules;
@@ -32,6 +33,7 @@ public sealed class Block : IEncodedValue<Block>
     /// <summary>The hash of the header. It covers the transactions' ids, but neither the signatures nor the certificate.</summary>
     public Hash256 Hash { get; }
 
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Certificate Certificate { get; }
 
     /// <summary>The transactions, coinbase first; empty in a genesis block.</summary>
@@ -63,6 +65,7 @@ public sealed class Block : IEncodedValue<Block>
 
     /// <summary>Creates a block from its parts.</summary>
     /// <exception cref="ArgumentException">The block breaks rule 1.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static Block Create(in BlockHeader header, Certificate certificate, IReadOnlyList<Transaction> transactions)
     {
         var length = BlockHeader.Length + sizeof(uint) + certificate.Bytes.Length + sizeof(uint);
@@ -86,6 +89,7 @@ public sealed class Block : IEncodedValue<Block>
     /// the certificate and rule 2 does not limit its length, so any peer could enlarge a block that it relays. Returns this block if it has
     /// that form.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Block ToCanonical()
     {
         if (Certificate.Rounds <= Constants.RequiredRounds) return this;

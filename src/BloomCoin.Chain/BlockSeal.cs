@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Security.Cryptography;
 
 namespace BloomCoin.Chain;
@@ -6,6 +7,7 @@ namespace BloomCoin.Chain;
 /// <param name="Sealer">The public key that must have made the signature.</param>
 /// <param name="Message">The signed bytes.</param>
 /// <param name="Signature">The 64 bytes of the signature.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct BlockSeal(Hash256 Sealer, byte[] Message, ReadOnlyMemory<byte> Signature)
 {
     private static readonly byte[] NoSignature = new byte[TransactionInput.SignatureLength];

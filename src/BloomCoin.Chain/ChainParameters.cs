@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Rules;
 using BloomCoin.Phases;
@@ -48,15 +49,18 @@ public sealed class ChainParameters
     public Hash256 GenesisHash => Genesis.Hash;
 
     /// <summary>The rules in which this network differs from others.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public IRuleSet Rules { get; }
 
     /// <summary>The definition of a sealed network, with the amendments that it has adopted; null for mainnet.</summary>
     public NetworkDefinition? Definition => (Rules as SealedRules)?.Network;
 
     /// <summary>The definition as it was given, without amendments; null for mainnet.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public NetworkDefinition? FileDefinition { get; private set; }
 
     /// <summary>All that <see cref="Adopt"/> has got, also those that a later file contradicts.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public IReadOnlyList<AmendmentProof> Proofs { get; private set; } = [];
 
     /// <summary>Completes when <see cref="Definition"/> is replaced the next time. Read it before the definition.</summary>
@@ -66,6 +70,7 @@ public sealed class ChainParameters
     public string? File { get; set; }
 
     /// <inheritdoc cref="BlockPace.MostHeights"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public int Heights(int seconds) => Definition?.GetPace().MostHeights(seconds) ?? seconds;
 
     /// <summary>Replaces the definition by a newer one of the same network (spec/networks 1.5). It holds for all blocks that are checked from now on.</summary>
@@ -79,6 +84,7 @@ public sealed class ChainParameters
 
     /// <summary>Completes the definition by amendments (spec/amendments 4). The caller has checked their proofs.</summary>
     /// <exception cref="InvalidOperationException">The network has no definition.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public void Adopt(params IEnumerable<AmendmentProof> proofs)
     {
         using var locked = _lock.EnterScope();
@@ -94,6 +100,7 @@ public sealed class ChainParameters
     }
 
     /// <summary>Returns the parameters of a sealed network.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static ChainParameters Sealed(NetworkDefinition definition)
     {
         var genesis = Chain.Genesis.Create(definition.GenesisTime, definition.ComputeIdentity());
@@ -104,6 +111,7 @@ public sealed class ChainParameters
     }
 
     /// <summary>Returns the parameters of a network with the rules of the original program. Besides mainnet, only tests need one.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static ChainParameters Unsealed(string name, uint genesisTimestamp, uint blockSeconds) =>
         new(name, blockSeconds, Chain.Genesis.Create(genesisTimestamp, default), new MainnetRules(blockSeconds));
 
@@ -115,6 +123,7 @@ public sealed class ChainParameters
 }
 
 /// <summary>Computes the first block of a network (spec/chain 6.2).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Genesis
 {
     private const double LastPhase = 0.1;

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace BloomCoin.Chain;
 
 /// <summary>An output and what is needed to check an input that spends it.</summary>
@@ -5,12 +7,13 @@ namespace BloomCoin.Chain;
 /// <param name="Address">The owner's Ed25519 public key.</param>
 /// <param name="Height">The height of the block that created it.</param>
 /// <param name="IsCoinbase">Whether a coinbase created it. It can be spent only after 7 blocks then.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Coin(ulong Amount, Hash256 Address, int Height, bool IsCoinbase);
 
 /// <summary>The state of an output that an input refers to.</summary>
 /// <param name="Status">Whether the output exists and is unspent.</param>
 /// <param name="Coin">The output; undefined if it is missing.</param>
-public readonly record struct CoinState(CoinStatus Status, Coin Coin)
+internal readonly record struct CoinState(CoinStatus Status, Coin Coin)
 {
     public static readonly CoinState Missing;
 
@@ -20,7 +23,7 @@ public readonly record struct CoinState(CoinStatus Status, Coin Coin)
 }
 
 /// <summary>The status of an output at one point of a branch.</summary>
-public enum CoinStatus
+internal enum CoinStatus
 {
     /// <summary>The output does not exist on this branch.</summary>
     Missing = 0,
@@ -38,7 +41,7 @@ public enum CoinStatus
 /// undone.
 /// </remarks>
 /// <param name="below">Looks up outputs that this layer has not changed, in the store or in the view below.</param>
-public sealed class CoinView(Func<OutPoint, CoinState> below)
+internal sealed class CoinView(Func<OutPoint, CoinState> below)
 {
     private readonly Dictionary<OutPoint, CoinState> _changed = [];
 

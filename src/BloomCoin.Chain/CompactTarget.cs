@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Numerics;
 using BloomCoin.Chain.Rules;
@@ -7,6 +8,7 @@ namespace BloomCoin.Chain;
 /// <summary>
 /// Converts between 256-bit targets and their compact form, Bitcoin's nBits: one byte of length, a sign bit and 23 bits of mantissa.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class CompactTarget
 {
     private const uint SignBit = 0x0080_0000;

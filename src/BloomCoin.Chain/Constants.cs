@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace BloomCoin.Chain;
 
 /// <summary>The constants and limits that all networks share (spec/chain 1).</summary>
@@ -59,6 +61,7 @@ public static class Constants
 }
 
 /// <summary>The coherences at which the network changes its behaviour.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class CoherenceThresholds
 {
     /// <summary>Above this coherence the adaptive strategy pushes phases eagerly (spec/wire-protocol 4.5).</summary>
@@ -69,7 +72,7 @@ public static class CoherenceThresholds
 }
 
 /// <summary>Lucas numbers modulo 2^32: L_0 = 2, L_1 = 1, L_n = L_(n-1) + L_(n-2).</summary>
-public static class Lucas
+internal static class Lucas
 {
     /// <summary>The first 1000 numbers are precomputed, because every block hash needs L(nonce mod 1000).</summary>
     public const int Period = 1000;

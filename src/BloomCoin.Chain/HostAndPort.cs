@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Net;
@@ -6,6 +7,7 @@ using System.Net.Sockets;
 namespace BloomCoin.Chain;
 
 /// <summary>Reads the address of a node: a host name or IP address, and a port.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class HostAndPort
 {
     /// <summary>The port for peers (spec/wire-protocol 1).</summary>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace BloomCoin.Chain;
 
 /// <summary>Proves that a txid is in the tree of a <see cref="MerkleRoot"/>, with its neighbour on each level.</summary>
@@ -5,6 +7,7 @@ namespace BloomCoin.Chain;
 /// An inner node cannot pass for a txid, nor a txid for an inner node: an inner node is the hash of 64 bytes, and the signing bytes of the
 /// shortest transaction have 92.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class MerklePath
 {
     /// <summary>The most levels. No block has room for that many transactions.</summary>

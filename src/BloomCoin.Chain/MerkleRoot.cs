@@ -1,10 +1,12 @@
 using System.Buffers;
+using System.ComponentModel;
 
 namespace BloomCoin.Chain;
 
 /// <summary>
 /// Computes merkle roots as Bitcoin does: pairs are hashed with double SHA-256, and the last hash of an odd level is paired with itself.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class MerkleRoot
 {
     /// <summary>Computes the root of a list of txids. An empty list has the root zero; a single txid is its own root.</summary>

@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using BloomCoin.Chain.Finality;
 
 namespace BloomCoin.Chain;
 
 /// <summary>The keys of a network at one time: its members, and the sealers that are in charge or still to come (spec/members 3).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NetworkKeys
 {
     private readonly Dictionary<Hash256, KeyRole> _roles = [];
@@ -56,6 +58,7 @@ public sealed class NetworkKeys
 }
 
 /// <summary>What a key is in a network.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum KeyRole
 {
     /// <summary>Not a key of the network.</summary>

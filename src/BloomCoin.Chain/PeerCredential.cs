@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 
@@ -11,6 +12,7 @@ namespace BloomCoin.Chain;
 /// <param name="Key">The node's Ed25519 public key.</param>
 /// <param name="End">The time from which it proves nothing, in Unix seconds.</param>
 /// <param name="Signature">The signature over <see cref="GetSignedBytes"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PeerCredential(Hash256 Key, ulong End, ReadOnlyMemory<byte> Signature)
 {
     /// <summary>The length in VERSION, in bytes.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Numerics;
 using BloomCoin.Phases.Kuramoto;
 
@@ -7,6 +8,7 @@ namespace BloomCoin.Chain;
 /// Computes the difficulty from the time that blocks took (rule 5): on mainnet at heights divisible by 123 (spec/chain 7.5), on sealed networks at
 /// every block (spec/networks 3).
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Retarget
 {
     /// <summary>The limits of the factor at one retarget on mainnet.</summary>

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace BloomCoin.Chain;
 
 /// <summary>The units that a block creates, unless the definition of its network says otherwise (spec/networks 1.6).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Rewards
 {
     /// <summary>The reward before the first halving, in units: floor(phi^4 * 10^8).</summary>

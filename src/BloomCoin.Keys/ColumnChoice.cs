@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace BloomCoin.Keys;
 
 /// <summary>The payer's answer to <see cref="PayeeFile.Ambiguities"/>. A column is given by its name, or by its number from 1.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ColumnChoice
 {
     /// <summary>The column with the addresses to pay; null to find it by its name.</summary>

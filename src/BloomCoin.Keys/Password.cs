@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using System.Text;
 
 namespace BloomCoin.Keys;
 
 /// <summary>Reads the password of a key from a file or a pipe, so that it is the one that a person types.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Password
 {
     /// <summary>The longest line that is read, in characters. A wrong path or pipe can deliver any number.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text;
 using BloomCoin.Chain;
 
@@ -14,6 +15,7 @@ namespace BloomCoin.Keys;
 /// <param name="Payees">The payees, in the order of the file.</param>
 /// <param name="Faults">What is wrong, one line of the file each. Nobody should be paid while there is any.</param>
 /// <param name="Repeated">Lines that pay the same amount to the same address for the same reference as an earlier one.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PayeeFile(IReadOnlyList<Payee> Payees, IReadOnlyList<string> Faults, IReadOnlyList<string> Repeated)
 {
     /// <summary>The longest file, in bytes: about 100 000 payees.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.ComponentModel;
 using System.Security.Cryptography;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
@@ -72,23 +73,28 @@ public sealed class PrivateKey : IDisposable
     /// <summary>Returns the block with this key's seal (spec/networks 2.2). The block hash does not change.</summary>
     /// <param name="block">A block whose coinbase pays this key first.</param>
     /// <param name="genesisHash">The genesis hash of the network.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Block Seal(Block block, Hash256 genesisHash) =>
         BlockSeal.Attach(block, SignBytes(BlockSeal.Of(block, genesisHash).Message));
 
     /// <summary>Returns this key's vote (spec/finality 2). A sealer must store it before anybody else sees it.</summary>
     /// <param name="ballot">What the vote is for.</param>
     /// <param name="genesisHash">The genesis hash of the network.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Vote Vote(Ballot ballot, Hash256 genesisHash) =>
         new(Address, SignBytes(ballot.GetSignedBytes(genesisHash)));
 
     /// <summary>Returns this key's approval of an amendment (spec/amendments 1). It cannot be withdrawn.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Vote Approve(Amendment amendment) => new(Address, SignBytes(amendment.GetSignedBytes()));
 
     /// <summary>Signs a <see cref="NewBlockRequest"/> at a time, in Unix seconds.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Vote RequestBlock(Hash256 genesisHash, uint time) =>
         new(Address, SignBytes(NewBlockRequest.GetSignedBytes(genesisHash, time)));
 
     /// <summary>Signs a <see cref="NodeIdProof"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Vote ProveNodeId(Hash256 genesisHash, Hash256 challenge, uint finalHeight) =>
         new(Address, SignBytes(NodeIdProof.GetSignedBytes(genesisHash, challenge, finalHeight)));
 
@@ -99,6 +105,7 @@ public sealed class PrivateKey : IDisposable
     /// <param name="certificate">The result of <see cref="PeerCredential.HashOf"/>.</param>
     /// <param name="end">The time from which it proves nothing, in Unix seconds.</param>
     /// <param name="genesisHash">The genesis hash of the network.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public PeerCredential Certify(Hash256 certificate, ulong end, Hash256 genesisHash) =>
         new(Address, end, SignBytes(PeerCredential.GetSignedBytes(genesisHash, end, certificate)));
 

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json.Serialization;
 using BloomCoin.Chain;
 
@@ -7,6 +8,7 @@ namespace BloomCoin.Keys;
 /// The coins from which a payment is made. Keeps only the largest ones, as many as fit in one transaction, and the sum of all.
 /// </summary>
 /// <remarks>This bounds the memory, because anyone can send any number of tiny outputs to an address.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Purse
 {
     private readonly SortedSet<SpendableCoin> _largest = new(SpendableCoin.LargestFirst);

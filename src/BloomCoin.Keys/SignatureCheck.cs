@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.ComponentModel;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Chain.Rules;
@@ -7,6 +8,7 @@ using NSec.Cryptography;
 namespace BloomCoin.Keys;
 
 /// <summary>Verifies the Ed25519 signatures of transactions (rule 6), blocks (rule 7) and votes.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class SignatureCheck
 {
     /// <summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.Intrinsics;
 using BloomCoin.Phases.Kernels;
 using BloomCoin.Phases.Kuramoto;
@@ -13,6 +14,7 @@ namespace BloomCoin.Phases;
 /// kernel whose error is below 1e-6 of their weight, a hundredth of the resolution of quantised phases. The same batch gives the same bits
 /// on every machine.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CircularMerge
 {
     private readonly double[] _cosines = new double[Oscillators.Count];

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.Intrinsics;
 using BloomCoin.Phases.Kuramoto;
 
@@ -11,6 +12,7 @@ namespace BloomCoin.Phases;
 /// and not from the C library, and the order of all additions is fixed. It has double precision and is the reference for the faster
 /// kernels.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct OrderParameter(double R, double Psi)
 {
     /// <summary>The number of phases that are summed in parallel. It does not depend on the machine's vector width.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using BloomCoin.Phases.Kernels;
 
 namespace BloomCoin.Phases;
@@ -8,6 +9,7 @@ namespace BloomCoin.Phases;
 /// r is computed again in double precision. So the verdict is always that of double precision, on every machine and with every vector
 /// width.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class PhaseClaim
 {
     /// <summary>The largest allowed difference between the claimed coherence and r of the phases.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.CompilerServices;
 
 namespace BloomCoin.Phases;
@@ -5,6 +6,7 @@ namespace BloomCoin.Phases;
 /// <summary>
 /// Converts phases to and from 16-bit fractions of a turn (spec/wire-protocol 4.1): q = round(theta / (2 pi) * 65536) mod 65536.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Quantization
 {
     /// <summary>The number of steps in one turn.</summary>
@@ -34,6 +36,7 @@ public static class Quantization
 }
 
 /// <summary>The oscillators of one peer.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Oscillators
 {
     /// <summary>The number of oscillators, and of phases in a PHASE message (spec/wire-protocol 4).</summary>
@@ -41,7 +44,7 @@ public static class Oscillators
 }
 
 /// <summary>Converts angles to the range from 0 to one turn, which the protocol uses.</summary>
-public static class Angle
+internal static class Angle
 {
     /// <summary>The first 256 binary digits of 1 / (2 pi) after the point, in two halves.</summary>
     private static readonly UInt128 TurnHigh = new(0x28be60db9391054a, 0x7f09d5f47d4d3770), TurnLow = new(0x36d8a5664f10e410, 0x7f9458eaf7aef158);

@@ -166,16 +166,6 @@ public sealed class PendingTransactionsTests : IDisposable
 
         public Task<AmendmentView> GetAmendments(CancellationToken cancellation) => throw new NotSupportedException();
 
-        public Task<bool> Resume(CancellationToken cancellation) => throw new NotSupportedException();
-
-        public Task<LostReport> DeclareLost(string node, CancellationToken cancellation) => throw new NotSupportedException();
-
-        public Task<LostReport> DeclareAllLost(string host, CancellationToken cancellation) => throw new NotSupportedException();
-
-        public Task<KnownNodeList> ListKnownNodes(CancellationToken cancellation) => throw new NotSupportedException();
-
-        public Task<ForgetReport> ForgetNodes(string name, CancellationToken cancellation) => throw new NotSupportedException();
-
         public Task<AvailableFunds> GetAvailable(Hash256 address, CancellationToken cancellation = default) => throw new NotSupportedException();
 
         public Task<KnownOutput[]> FindOutputs(OutPoint[] outputs, CancellationToken cancellation = default) =>

@@ -3,7 +3,7 @@ namespace BloomCoin.Abstractions.Gateways;
 /// <summary>Signs the certificates of this node's gateways with the node's key, which only compute silos have. Key: 0.</summary>
 /// <remarks>Each gateway calls it when it starts and then every hour (spec/members 1).</remarks>
 [Alias("credential.v1"), SilosOnly]
-public interface ICredentialGrain : IGrainWithIntegerKey
+internal interface ICredentialGrain : IGrainWithIntegerKey
 {
     /// <summary>
     /// Returns a credential for the certificate of a gateway, as VERSION carries it; null if the node has no key. The caller cannot choose

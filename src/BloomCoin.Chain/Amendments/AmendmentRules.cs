@@ -1,14 +1,17 @@
+using System.ComponentModel;
 using BloomCoin.Chain.Finality;
 
 namespace BloomCoin.Chain.Amendments;
 
 /// <summary>Returns whether an Ed25519 signature of a message is valid for a key. BloomCoin.Keys has one in SignatureCheck.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public delegate bool SignatureVerifier(Hash256 key, ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature);
 
 /// <summary>
 /// Decides what a stop block, a retry block and a proof are, and what an amendment does to a definition (spec/amendments.md).
 /// </summary>
 /// <remarks>Signatures are verified last, and only those of sealers, up to the first wrong one.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class AmendmentRules
 {
     /// <summary>Returns why a proof does not show that the network has adopted its amendment; null if it does.</summary>

@@ -1,8 +1,10 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 
 namespace BloomCoin.Chain.Finality;
 
 /// <summary>The request of a waiting sealer for a new block. It is signed, so that any node can pass it on (spec/finality 4).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class NewBlockRequest
 {
     /// <summary>Returns what the sealer signs at a time, in Unix seconds.</summary>

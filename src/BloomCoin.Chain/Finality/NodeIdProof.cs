@@ -1,8 +1,10 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 
 namespace BloomCoin.Chain.Finality;
 
 /// <summary>The answer with which a node proves its node ID (spec/finality 4.3).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class NodeIdProof
 {
     /// <summary>Returns what the node signs.</summary>

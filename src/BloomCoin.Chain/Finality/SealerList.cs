@@ -1,10 +1,12 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using System.Security.Cryptography;
 using System.Text.Json.Serialization;
 
 namespace BloomCoin.Chain.Finality;
 
 /// <summary>The sealers and the quorum at a height (spec/finality 1). Two lists with the same <see cref="Hash"/> are the same.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SealerList
 {
     private readonly Hash256[] _sealers;

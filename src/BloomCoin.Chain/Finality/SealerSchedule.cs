@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using System.Runtime.CompilerServices;
 
 namespace BloomCoin.Chain.Finality;
 
 /// <summary>The lists of a definition, each with the height from which it holds.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SealerSchedule
 {
     private static readonly ConditionalWeakTable<NetworkDefinition, SealerSchedule> Cache = [];
@@ -58,4 +60,5 @@ public sealed class SealerSchedule
 }
 
 /// <summary>A list, and the first height at which it holds. It holds until the next term begins.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SealerTerm(int From, SealerList List);

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace BloomCoin.Chain.Finality;
 
 /// <summary>Where a node stands, as far as that decides which votes count (spec/finality 2 and 3).</summary>
@@ -5,6 +7,7 @@ namespace BloomCoin.Chain.Finality;
 /// <param name="FinalBlock">The hash of that block.</param>
 /// <param name="FinalList">The list whose votes made it final; null if no votes did.</param>
 /// <param name="TipHeight">The height of its tip.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record VoteScope(int FinalHeight, Hash256 FinalBlock, SealerList? FinalList, int TipHeight)
 {
     /// <summary>Votes that are no quorum count only this many heights below and above the tip.</summary>
@@ -53,6 +56,7 @@ public sealed record VoteScope(int FinalHeight, Hash256 FinalBlock, SealerList? 
 }
 
 /// <summary>What becomes of received votes. None of these is a fault of the peer.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum VoteVerdict
 {
     /// <summary>They count if their signatures are valid.</summary>

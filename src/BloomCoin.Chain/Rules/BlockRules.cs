@@ -3,7 +3,7 @@ using System.Buffers;
 namespace BloomCoin.Chain.Rules;
 
 /// <summary>The rules that can be checked on a block alone, without its ancestors.</summary>
-public static class BlockRules
+internal static class BlockRules
 {
     /// <summary>
     /// Checks rules 2 and 3, except for the coinbase's height. Returns null if they hold. Rule 1 holds for every <see cref="Block"/>.
@@ -93,7 +93,7 @@ public static class BlockRules
 }
 
 /// <summary>The part of rule 3 that concerns a single transaction. The mempool checks it too.</summary>
-public static class TransactionRules
+internal static class TransactionRules
 {
     /// <summary>Checks that no amount exceeds 21 000 000 BLOOM and that the sum fits in 64 bits. Returns null if both hold.</summary>
     public static RuleViolation? Check(Transaction transaction)

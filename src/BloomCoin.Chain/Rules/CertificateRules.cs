@@ -4,7 +4,7 @@ using BloomCoin.Phases;
 namespace BloomCoin.Chain.Rules;
 
 /// <summary>Rule 2: the certificate proves a bloom of at least 7 rounds above z_c, and the header matches the bloom's last round.</summary>
-public static class CertificateRules
+internal static class CertificateRules
 {
     private const double LeastCoherence = Constants.CriticalCoherence - Constants.CriticalCoherenceTolerance;
 

@@ -1,9 +1,11 @@
+using System.ComponentModel;
+
 namespace BloomCoin.Chain.Rules;
 
 /// <summary>
 /// Rules 4 and 5, and everything else that is checked on a header before its block is downloaded (spec/wire-protocol 5.2).
 /// </summary>
-public static class HeaderRules
+internal static class HeaderRules
 {
     /// <summary>Checks a header against its ancestors. Returns null if it may follow them.</summary>
     /// <remarks>
@@ -55,6 +57,7 @@ public static class HeaderRules
 /// The chain's writer and headers-first sync both use it. It has 124 timestamps, because a retarget at height h uses the one at
 /// h - 124. Not safe for concurrent use; <see cref="Clone"/> costs half a kilobyte.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HeaderWindow
 {
     /// <summary>The number of headers that <see cref="FromAncestors"/> needs, unless the chain is shorter.</summary>

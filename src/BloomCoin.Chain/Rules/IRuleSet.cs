@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace BloomCoin.Chain.Rules;
 
 /// <summary>
@@ -5,6 +7,7 @@ namespace BloomCoin.Chain.Rules;
 /// <see cref="SealedRules"/> those of all other networks.
 /// </summary>
 /// <remarks>The rules that all networks share are in the static classes of this folder.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IRuleSet
 {
     /// <summary>How far a block's timestamp may be ahead of the clock, in seconds (rule 4).</summary>

@@ -2,7 +2,7 @@ namespace BloomCoin.Chain.Rules;
 
 /// <summary>The rules of the original program: anybody may add blocks, and the best chain has the most work (spec/chain 7 and 8).</summary>
 /// <param name="blockSeconds">The target time between two blocks, in seconds.</param>
-public sealed class MainnetRules(uint blockSeconds) : IRuleSet
+internal sealed class MainnetRules(uint blockSeconds) : IRuleSet
 {
     /// <summary>Two hours.</summary>
     public int MaxSecondsAhead => 7200;

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 
 namespace BloomCoin.Chain.Rules;
 
@@ -9,6 +10,7 @@ namespace BloomCoin.Chain.Rules;
 /// <remarks>The definition can be replaced while the rules are in use. So each check reads <see cref="Network"/> anew, and nothing copies from it.</remarks>
 /// <param name="network">The definition of the network.</param>
 /// <param name="genesisHash">The hash of its genesis block.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SealedRules(NetworkDefinition network, Hash256 genesisHash) : IRuleSet
 {
     private volatile NetworkDefinition _network = network;
@@ -103,6 +105,7 @@ public sealed class SealedRules(NetworkDefinition network, Hash256 genesisHash) 
 }
 
 /// <summary>What sealers must know about the last blocks of a branch: who has sealed them, and whether there was a payment.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SealerHistory
 {
     /// <summary>The number of blocks that are kept: twice as many as a network can have sealers. Rule 7 needs up to 50, and miners use the rest to take turns.</summary>

@@ -1,7 +1,9 @@
+using System.ComponentModel;
+
 namespace BloomCoin.Chain.Rules;
 
 /// <summary>Rule 6 without the signatures, which are collected so that the caller can verify them in parallel.</summary>
-public static class SpendingRules
+internal static class SpendingRules
 {
     /// <summary>Checks a block of a network with the rewards of mainnet.</summary>
     /// <inheritdoc cref="Check(Block, int, CoinView, ICollection{SignatureClaim}, IRuleSet)"/>
@@ -129,6 +131,7 @@ public static class SpendingRules
 /// <param name="Transaction">The signed transaction.</param>
 /// <param name="Input">The position of the input whose signature it is.</param>
 /// <param name="Address">The Ed25519 public key of the output that the input spends.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct SignatureClaim(Transaction Transaction, int Input, Hash256 Address)
 {
     /// <summary>Returns the violation to report if the signature is not valid.</summary>

@@ -3,7 +3,7 @@ using BloomCoin.Chain;
 namespace BloomCoin.Client.Connection;
 
 /// <summary>The address of a node's Orleans client port: a host name or IP address, and a port. IPv6 addresses are written in brackets.</summary>
-public readonly record struct GatewayAddress(string Host, int Port)
+internal readonly record struct GatewayAddress(string Host, int Port)
 {
     /// <summary>Describes the accepted format in error messages.</summary>
     public const string Form = "HOST:PORT with a port from 1 to 65535, as in 127.0.0.1:30000 or [::1]:30000";

@@ -5,7 +5,7 @@ using BloomCoin.Keys;
 namespace BloomCoin.Client.Facts;
 
 /// <summary>Converts balances and unspent outputs.</summary>
-public static class BalanceConversion
+internal static class BalanceConversion
 {
     extension(BalanceFacts)
     {
@@ -34,7 +34,7 @@ public static class BalanceConversion
 }
 
 /// <summary>Converts the address book.</summary>
-public static class AddressesConversion
+internal static class AddressesConversion
 {
     extension(AddressesFacts)
     {
@@ -54,7 +54,7 @@ public static class AddressesConversion
 }
 
 /// <summary>Converts the mempool.</summary>
-public static class MempoolConversion
+internal static class MempoolConversion
 {
     extension(MempoolFacts)
     {

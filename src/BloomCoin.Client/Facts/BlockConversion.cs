@@ -84,7 +84,7 @@ public static class BlockConversion
 }
 
 /// <summary>Converts and reads lists of blocks.</summary>
-public static class BlockSummaryConversion
+internal static class BlockSummaryConversion
 {
     /// <summary>The number of payments to read of each block.</summary>
     private const int MaxPayments = 3;
@@ -140,7 +140,7 @@ public static class BlockSummaryConversion
 }
 
 /// <summary>Converts headers.</summary>
-public static class HeaderConversion
+internal static class HeaderConversion
 {
     extension(HeaderFacts)
     {
@@ -161,7 +161,7 @@ public static class HeaderConversion
 }
 
 /// <summary>Reads the tip.</summary>
-public static class TipConversion
+internal static class TipConversion
 {
     extension(TipFacts)
     {
@@ -189,7 +189,7 @@ public static class TipConversion
 }
 
 /// <summary>Reads the header of a tip.</summary>
-public static class TipHeader
+internal static class TipHeader
 {
     /// <summary>Reads the header by height, which is cheap, or by hash if the chain has changed since the tip was read.</summary>
     public static async Task<BlockHeader> Read(IBloomClient node, ChainTip tip, CancellationToken cancellation)
@@ -204,7 +204,7 @@ public static class TipHeader
 }
 
 /// <summary>Converts transactions.</summary>
-public static class TransactionConversion
+internal static class TransactionConversion
 {
     extension(TransactionFacts)
     {

@@ -49,7 +49,7 @@ public readonly record struct BlockName(int? Height, Hash256 Hash) : ITextValue<
 }
 
 /// <summary>Parses bytes that are written as hexadecimal digits.</summary>
-public static class HexDigits
+internal static class HexDigits
 {
     /// <summary>Returns false if the text is empty, has an odd number of digits, or has any other character.</summary>
     public static bool TryParse(string? text, out byte[] bytes)

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
@@ -17,6 +18,7 @@ public interface IChainClient
     Task<ChainTip> GetTip(CancellationToken cancellation = default);
 
     /// <summary>Returns the last block of the best chain with its timestamp. The node answers from memory, even while its database is down.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<ChainEnd> GetEnd(CancellationToken cancellation = default);
 
     /// <summary>
@@ -29,6 +31,7 @@ public interface IChainClient
     /// <param name="hashes">1 to 500 hashes.</param>
     /// <param name="maxBytes">The answer ends with the block that reaches this size.</param>
     /// <param name="cancellation">Ends the wait.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<BlockAnswer> GetBlocks(IReadOnlyList<Hash256> hashes, int maxBytes, CancellationToken cancellation = default);
 
     /// <summary>Returns a block on any branch with its height and work, or null if the node does not have it.</summary>
@@ -52,44 +55,29 @@ public interface IChainClient
     /// Returns the commits of the lowest block at or above a height for which the node has a quorum. They prove that this block and all
     /// before it are final. Null if there are none, as for a height that is not final, and on a network without votes.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<VoteSet?> FindCommits(int height, CancellationToken cancellation = default);
 
     /// <summary>Returns the commits and amendments for a receipt of the block at a height; null if the node has no such commits.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<ReceiptVotes?> FindReceiptVotes(int height, CancellationToken cancellation = default);
 
     /// <summary>Returns the present definition of the network, the amendments that it has adopted, and the open proposals.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<AmendmentView> GetAmendments(CancellationToken cancellation = default);
 
     /// <summary>
     /// Signs an amendment with the key of the node's sealer; the first approval proposes it. An approval cannot be withdrawn, and repeating
     /// it changes nothing. With the approvals of a quorum the network adopts the amendment, and payments wait until a quorum of its sealers
-    /// runs. <see cref="Proposing.Propose"/> makes a new one.
+    /// runs.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<ApprovalReport> Approve(Amendment amendment, CancellationToken cancellation = default);
-
-    /// <summary>
-    /// Ends the wait of a sealer that may have forgotten votes of its own, and returns whether it was waiting. If it has forgotten some,
-    /// final blocks can be undone: use it only when all sealers were restored, or the others are lost.
-    /// </summary>
-    Task<bool> Resume(CancellationToken cancellation = default);
-
-    /// <summary>
-    /// Lets such a sealer stop waiting for one node, which its condition names. Final blocks that exist only on that node can be undone.
-    /// </summary>
-    Task<LostReport> DeclareLost(string node, CancellationToken cancellation = default);
-
-    /// <summary>Does the same for all absent nodes of an IP address, except configured peers and seeds.</summary>
-    Task<LostReport> DeclareAllLost(string host, CancellationToken cancellation = default);
-
-    /// <summary>Returns the nodes for which a sealer on this node's database would wait after a restore.</summary>
-    Task<KnownNodeList> ListKnownNodes(CancellationToken cancellation = default);
-
-    /// <summary>Drops the absent nodes with a name, ID, key or IP address from that list. A sealer that waits refuses.</summary>
-    Task<ForgetReport> ForgetNodes(string name, CancellationToken cancellation = default);
 
     /// <summary>
     /// Submits consecutive blocks, oldest first. Blocks that the node already has count as accepted, so submitting them again is harmless.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<AppendReport> Append(BlockBatch blocks, CancellationToken cancellation = default);
 }
 
@@ -138,21 +126,6 @@ internal sealed class ChainClient(IGrainFactory grains, NodeCalls calls) : IChai
 
     public Task<ApprovalReport> Approve(Amendment amendment, CancellationToken cancellation = default) =>
         calls.Retry(() => Amendments.Approve(amendment), cancellation);
-
-    public Task<bool> Resume(CancellationToken cancellation = default) =>
-        calls.Retry(() => grains.GetGrain<IFinalityGrain>(0).Resume(), cancellation);
-
-    public Task<LostReport> DeclareLost(string node, CancellationToken cancellation = default) =>
-        calls.Retry(() => grains.GetGrain<IFinalityGrain>(0).DeclareLost(node), cancellation);
-
-    public Task<LostReport> DeclareAllLost(string host, CancellationToken cancellation = default) =>
-        calls.Retry(() => grains.GetGrain<IFinalityGrain>(0).DeclareAllLost(host), cancellation);
-
-    public Task<KnownNodeList> ListKnownNodes(CancellationToken cancellation = default) =>
-        calls.Retry(() => grains.GetGrain<IFinalityGrain>(0).ListKnownNodes(), cancellation);
-
-    public Task<ForgetReport> ForgetNodes(string name, CancellationToken cancellation = default) =>
-        calls.Once(() => grains.GetGrain<IFinalityGrain>(0).ForgetNodes(name), cancellation);
 
     public Task<AppendReport> Append(BlockBatch blocks, CancellationToken cancellation = default) => calls.RetryLong(() => Chain.Append(blocks), cancellation);
 }

@@ -8,7 +8,7 @@ namespace BloomCoin.Client;
 /// <param name="Spendable">The outputs that the next block may spend and that no pending transaction spends.</param>
 /// <param name="Immature">The sum of the coinbase outputs that are less than 7 blocks old (rule 6), in units.</param>
 /// <param name="Waiting">The sum that a payment cannot spend yet because of pending transactions, in units.</param>
-public sealed record Holdings(Purse Spendable, UInt128 Immature, UInt128 Waiting)
+internal sealed record Holdings(Purse Spendable, UInt128 Immature, UInt128 Waiting)
 {
     /// <summary>Reads what an address can pay with now, the change of pending payments included.</summary>
     public static async Task<Holdings> Read(IBloomClient node, Hash256 address, CancellationToken cancellation = default)

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
@@ -30,6 +31,7 @@ public interface ILedgerClient
     /// <summary>Returns the amounts and owners of those outputs that are on the best chain, spent or not.</summary>
     /// <param name="outputs">At most 1000 outputs.</param>
     /// <param name="cancellation">Ends the wait.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<KnownOutput[]> FindOutputs(OutPoint[] outputs, CancellationToken cancellation = default);
 
     /// <summary>Returns one page of the transactions that paid an address or were paid by it, newest first. Contains no pending transactions.</summary>
@@ -47,6 +49,7 @@ public interface ILedgerClient
     /// <param name="count">The number of blocks, 1 to 1000.</param>
     /// <param name="perBlock">The most payments of one block, 1 to 10.</param>
     /// <param name="cancellation">Ends the wait.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<BlockPayment[]> ListPayments(int start, int count, int perBlock, CancellationToken cancellation = default);
 
     /// <summary>Returns the number of all unspent outputs and their sum in units.</summary>

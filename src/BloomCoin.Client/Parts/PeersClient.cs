@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Net;
 using BloomCoin.Abstractions;
 using BloomCoin.Client.Connection;
@@ -16,6 +17,7 @@ public interface IPeersClient
 
     /// <summary>Returns up to 1000 peers after the first <paramref name="offset"/> ones.</summary>
     /// <remarks>The pages are not one snapshot: when the order changes between two calls, a peer may be skipped or come twice.</remarks>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<PeerList> ListPage(PeerOrder order, bool descending, int offset, int count, CancellationToken cancellation = default);
 
     /// <summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using BloomCoin.Abstractions;
 using BloomCoin.Client.Connection;
 
@@ -10,6 +11,7 @@ public interface ISilosClient
     Task<IReadOnlyList<SiloView>> List(CancellationToken cancellation = default);
 
     /// <summary>Returns the connections and traffic of each gateway, ordered by name. A gateway that does not answer is omitted.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<IReadOnlyList<GatewayLoad>> ListGateways(CancellationToken cancellation = default);
 }
 

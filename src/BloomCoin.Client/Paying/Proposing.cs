@@ -5,7 +5,7 @@ using BloomCoin.Chain.Amendments;
 namespace BloomCoin.Client;
 
 /// <summary>Proposes changes of a network to its sealers (spec/amendments.md).</summary>
-public static class Proposing
+internal static class Proposing
 {
     /// <summary>Leaves a margin, because a node whose clock is behind refuses an end that is more than seven days away.</summary>
     private static readonly TimeSpan Life = Amendment.LongestLife - TimeSpan.FromMinutes(1);

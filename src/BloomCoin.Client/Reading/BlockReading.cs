@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
@@ -55,6 +56,7 @@ public static class BlockReading
     }
 
     /// <summary>Reads the blocks between two heights, both included, as bytes. Apart from that, it is like <see cref="ReadBlocks"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static async IAsyncEnumerable<BlockBatch> ReadBatches(this IChainClient chain, int start, int end, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
         for (var batches = new BatchReader(chain, start, end, MaxBatchBytes); !batches.IsAtEnd;)

@@ -4,7 +4,7 @@ using BloomCoin.Chain;
 namespace BloomCoin.Client;
 
 /// <summary>Reads the outputs of transactions on the best chain, among which are the references of payments.</summary>
-public static class PaidOutputs
+internal static class PaidOutputs
 {
     /// <summary>The outputs to read of each transaction. A payment with a reference and change has at most six.</summary>
     private const int FirstStep = 8;

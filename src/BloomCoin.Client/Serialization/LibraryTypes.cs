@@ -22,7 +22,7 @@ internal sealed class LibraryTypes(IEnumerable<ICodecSelector> selectors) : Type
 {
     private static readonly Type[] Values =
     [
-        typeof(Holdings), typeof(NodeSnapshot), typeof(PaymentNews), typeof(PaymentPosition), typeof(SiloView),
+        typeof(PaymentNews), typeof(PaymentPosition), typeof(SiloView),
         typeof(Payout), typeof(PayoutEstimate), typeof(PayoutPart), typeof(ReceiptProof), typeof(TransactionStatus), typeof(WalletOrder),
         typeof(Payee), typeof(PaymentFee), typeof(PaymentRequest), typeof(Purse), typeof(SpendableCoin),
         typeof(Block), typeof(BlockHeader), typeof(Transaction), typeof(TransactionInput), typeof(TransactionOutput),

@@ -10,7 +10,8 @@ namespace BloomCoin.Client.Tls;
 /// <param name="Certificate">This side's certificate with its private key.</param>
 /// <param name="Intermediates">The intermediate certificates between it and its CA.</param>
 /// <param name="Authority">The root certificates of the accepted CAs.</param>
-public sealed record TlsIdentity(X509Certificate2 Certificate, X509Certificate2Collection Intermediates, X509Certificate2Collection Authority)
+internal sealed record TlsIdentity(
+    X509Certificate2 Certificate, X509Certificate2Collection Intermediates, X509Certificate2Collection Authority)
 {
     /// <summary>When the certificate expires. The process must be restarted with a new one before.</summary>
     public DateTime Expires => Certificate.NotAfter.ToUniversalTime();
@@ -165,7 +166,7 @@ internal static class CertificateCheck
 /// The cluster has its own CA. Host names are not checked, because silos are addressed by IP addresses, which change when machines or pods are
 /// replaced. Every certificate of the CA therefore grants access, and the CA must issue certificates only for this cluster.
 /// </remarks>
-public static class TlsPolicy
+internal static class TlsPolicy
 {
     /// <summary>Applies an identity to Orleans' TLS options.</summary>
     /// <param name="options">The options of a silo or of a client.</param>
@@ -215,7 +216,7 @@ public static class TlsPolicy
 }
 
 /// <summary>The role of a process on the cluster's ports.</summary>
-public enum TlsSide
+internal enum TlsSide
 {
     /// <summary>Connects to silos.</summary>
     Client,

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using System.Runtime.Intrinsics;
 using System.Runtime.Intrinsics.Arm;
 
 namespace BloomCoin.Phases.Kernels;
 
 /// <summary>The implementations of a kernel. All give the same bits and differ only in speed.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum KernelPath
 {
     /// <summary>One oscillator at a time.</summary>
@@ -20,7 +22,7 @@ public enum KernelPath
 }
 
 /// <summary>Selects the implementation for this machine.</summary>
-public static class KernelPaths
+internal static class KernelPaths
 {
     /// <summary>The widest implementation that the hardware supports.</summary>
     /// <remarks>On x64 without AVX2, vectors lack the fused multiply-add, and are slower than scalars.</remarks>

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace BloomCoin.Phases.Kuramoto;
 
 /// <summary>Detects a bloom in a run of the oscillators: r is at least z_c for 7 consecutive rounds (spec/chain 9.3).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Bloom
 {
     /// <summary>z_c = sqrt(3) / 2.</summary>

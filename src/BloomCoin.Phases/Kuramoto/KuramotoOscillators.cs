@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using System.Security.Cryptography;
 
 namespace BloomCoin.Phases.Kuramoto;
@@ -10,6 +11,7 @@ namespace BloomCoin.Phases.Kuramoto;
 /// spec/chain 9.1: theta_i' = omega_i + K_eff(r) r sin(psi - theta_i), integrated with Euler's method. If S and C are the sums of all sines
 /// and cosines, r sin(psi - theta) = (S cos theta - C sin theta) / 63. So a step needs one sine and cosine per oscillator, and not psi.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class KuramotoOscillators
 {
     private const double Phi = 1.6180339887498948482, Tau = Phi - 1, Lambda = 1 / (Phi * Phi);
@@ -137,6 +139,7 @@ public sealed class KuramotoOscillators
 /// </param>
 /// <param name="TimeStep">The time step dt.</param>
 /// <param name="MaxRounds">The number of rounds after which a run without a bloom is abandoned.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record KuramotoProfile(double Boost, double FrequencyStd, double TimeStep, int MaxRounds)
 {
     /// <summary>The profile of all networks that can be mined. At 100 rounds per second and the easiest difficulty, a bloom takes a few seconds.</summary>

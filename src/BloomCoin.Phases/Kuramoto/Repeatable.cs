@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using System.Runtime.Intrinsics;
 
@@ -8,6 +9,7 @@ namespace BloomCoin.Phases.Kuramoto;
 /// The functions of <see cref="Math"/> call the C library, whose results can differ in the last bits. These use only additions,
 /// multiplications, divisions, square roots and fused multiply-adds, in a fixed order; IEEE 754 defines the result of each exactly.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Repeatable
 {
     private const double Log2E = 1.4426950408889634074;

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Globalization;
 using BloomCoin.Client;
+using Microsoft.AspNetCore.Mvc;
 
 namespace BloomCoin.Web.Api;
 
@@ -17,9 +18,9 @@ internal static class KnownNodeRoutes
             .ProducesProblem(StatusCodes.Status404NotFound);
     }
 
-    private static async Task<KnownNodesFacts> List(IBloomClient client, CancellationToken cancellation)
+    private static async Task<KnownNodesFacts> List([FromServices] SealerClient sealer, CancellationToken cancellation)
     {
-        var (nodes, isFull) = await client.Chain.ListKnownNodes(cancellation);
+        var (nodes, isFull) = await sealer.ListKnownNodes(cancellation);
         var facts = nodes.Select(node => new KnownNodeFacts(
             node.Name, node.Id?.ToString(), node.Key?.ToString(), node.Address,
             node.Seen?.UtcDateTime.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture),
@@ -28,9 +29,10 @@ internal static class KnownNodeRoutes
     }
 
     private static async Task<Results<Ok<ForgottenFacts>, ProblemHttpResult>> Forget(
-        IBloomClient client, [Description("A node's name, ID or key, or an IP address.")] string node, CancellationToken cancellation)
+        [FromServices] SealerClient sealer,
+        [Description("A node's name, ID or key, or an IP address.")] string node, CancellationToken cancellation)
     {
-        var report = await client.Chain.ForgetNodes(Uri.UnescapeDataString(node), cancellation);
+        var report = await sealer.ForgetNodes(Uri.UnescapeDataString(node), cancellation);
         return report.Refusal is null ? TypedResults.Ok(new ForgottenFacts(report.Forgotten)) : Problem.Missing(report.Refusal);
     }
 }

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using BloomCoin.Client;
+using Microsoft.AspNetCore.Mvc;
 
 namespace BloomCoin.Web.Api;
 
@@ -18,15 +19,16 @@ internal static class ResumeRoute
             .ProducesProblem(StatusCodes.Status404NotFound);
     }
 
-    private static async Task<ResumedFacts> Resume(IBloomClient node, CancellationToken cancellation) =>
-        new(await node.Chain.Resume(cancellation));
+    private static async Task<ResumedFacts> Resume([FromServices] SealerClient sealer, CancellationToken cancellation) =>
+        new(await sealer.Resume(cancellation));
 
     private static async Task<Results<Ok<LostFacts>, ProblemHttpResult>> DeclareLost(
-        IBloomClient client, [Description("The node's address or key, as the status shows it.")] string node,
+        [FromServices] SealerClient sealer,
+        [Description("The node's address or key, as the status shows it.")] string node,
         [Description("Whether node is an IP address, and stands for all its absent nodes.")] bool? all, CancellationToken cancellation)
     {
         var name = Uri.UnescapeDataString(node);   // routing leaves an escaped slash as it is
-        var report = await (all == true ? client.Chain.DeclareAllLost(name, cancellation) : client.Chain.DeclareLost(name, cancellation));
+        var report = await (all == true ? sealer.DeclareAllLost(name, cancellation) : sealer.DeclareLost(name, cancellation));
         return report.IsLost ? TypedResults.Ok(new LostFacts(name, report.Awaited))
             : Problem.Missing(report.Awaited.Length == 0
                 ? "the node has no sealer that waits for another node"

@@ -103,12 +103,4 @@ internal sealed partial class FakeNode :
     Task<ApprovalReport> IChainClient.Approve(Amendment amendment, CancellationToken cancellation) => throw new NotSupportedException();
 
     Task<AmendmentView> IChainClient.GetAmendments(CancellationToken cancellation) => throw new NotSupportedException();
-
-    Task<LostReport> IChainClient.DeclareLost(string node, CancellationToken cancellation) => throw new NotSupportedException();
-
-    Task<LostReport> IChainClient.DeclareAllLost(string host, CancellationToken cancellation) => throw new NotSupportedException();
-
-    Task<KnownNodeList> IChainClient.ListKnownNodes(CancellationToken cancellation) => throw new NotSupportedException();
-
-    Task<ForgetReport> IChainClient.ForgetNodes(string name, CancellationToken cancellation) => throw new NotSupportedException();
 }

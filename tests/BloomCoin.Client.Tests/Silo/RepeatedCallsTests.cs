@@ -3,6 +3,7 @@ using System.Reflection;
 using BloomCoin.Abstractions;
 using BloomCoin.Client.Connection;
 using BloomCoin.Client.Tests.Fakes;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace BloomCoin.Client.Tests.Silo;
 
@@ -19,6 +20,9 @@ public sealed class RepeatedCallsTests
         await using var silo = await TestSilo.Start(_node);
         await using var connection = await silo.Connect();
         var node = connection.Node;
+        await using var ofSilo = new ServiceCollection().AddSingleton(node.GetGrainFactory()).AddSingleton(TimeProvider.System)
+            .AddBloomCoinSiloClient().BuildServiceProvider();
+        var sealer = ofSilo.GetRequiredService<SealerClient>();
         _node.Events.Add(new AddressUnbanned("203.0.113.7"));
         var transaction = TestBlocks.Spend(TestBlocks.Somewhere(1), 1, TestBlocks.Bob);
         var amendment = Proposing.Draft(_node.Best[0], _node.Best[0], new() { FeeRate = 1 }, DateTimeOffset.UnixEpoch);
@@ -27,10 +31,10 @@ public sealed class RepeatedCallsTests
             () => node.Chain.GetIdentity(), () => node.Chain.GetTip(), () => node.Chain.GetEnd(), () => node.Chain.GetHeaders(0, 1),
             () => node.Chain.Append(BlockBatch.Empty), () => node.Chain.GetBlocks([_node.Best[0]], 1),
             () => node.Chain.FindBlock(_node.Best[0]), () => node.Chain.GetBlockAt(0), () => node.Chain.ListBlocks(0, 1),
-            () => node.Chain.FindBlockOf(transaction.Id), () => node.Chain.FindCommits(0), () => node.Chain.Resume(),
+            () => node.Chain.FindBlockOf(transaction.Id), () => node.Chain.FindCommits(0), () => sealer.Resume(default),
             () => node.Chain.FindTransaction(transaction.Id), () => node.Chain.FindReceiptVotes(0),
-            () => node.Chain.GetAmendments(), () => node.Chain.Approve(amendment), () => node.Chain.DeclareLost("sealer:8333"),
-            () => node.Chain.DeclareAllLost("203.0.113.7"), () => node.Chain.ListKnownNodes(),
+            () => node.Chain.GetAmendments(), () => node.Chain.Approve(amendment), () => sealer.DeclareLost("sealer:8333", default),
+            () => sealer.DeclareAllLost("203.0.113.7", default), () => sealer.ListKnownNodes(default),
             () => node.Ledger.GetBalance(TestBlocks.Bob), () => node.Ledger.GetUnspent(TestBlocks.Bob, null, 1), () => node.Ledger.GetSupply(),
             () => node.Ledger.GetAvailable(TestBlocks.Bob), () => node.Ledger.FindOutputs([]), () => node.Ledger.GetHistory(TestBlocks.Bob, null, 1), () => node.Ledger.ListPayments(0, 1, 1),
             () => node.Transactions.Submit(TransactionBatch.Of([transaction.Bytes])),
@@ -44,10 +48,11 @@ public sealed class RepeatedCallsTests
         Func<Task>[] once =
         [
             () => node.Peers.Connect("203.0.113.7", 8333), () => node.Peers.Disconnect("203.0.113.7"),
-            () => node.Reputation.Unban("203.0.113.7"), () => node.Chain.ForgetNodes("203.0.113.7"),
+            () => node.Reputation.Unban("203.0.113.7"), () => sealer.ForgetNodes("203.0.113.7", default),
         ];
         const int OfOrleans = 1;   // Silos.List calls a grain of Orleans
-        Assert.Equal(Parts().Sum(part => part.GetMethods().Length), calls.Length + once.Length + OfOrleans);   // every method is listed above
+        var methods = Parts().Append(typeof(SealerClient)).Sum(part => part.GetMethods().Count(method => method.DeclaringType == part));
+        Assert.Equal(methods, calls.Length + once.Length + OfOrleans);   // every method is listed above
 
         foreach (var call in calls)
         {

@@ -6,7 +6,7 @@ using BloomCoin.Client.Facts;
 namespace BloomCoin.Client;
 
 /// <summary>Reads a node's state repeatedly, and queries what seldom changes less often. Not thread-safe.</summary>
-public sealed class NodePoll(IBloomClient node)
+internal sealed class NodePoll(IBloomClient node)
 {
     /// <summary>Idle miners are queried in every tenth poll: every 5 s at two polls a second.</summary>
     public const int IdleMinersEvery = 10;
@@ -55,7 +55,7 @@ public sealed class NodePoll(IBloomClient node)
 /// <param name="Sync">The state of the block download.</param>
 /// <param name="Round">The phases for the next block; null if there are none.</param>
 /// <param name="Miners">The active miners by number.</param>
-public sealed record NodeSnapshot(
+internal sealed record NodeSnapshot(
     string Network,
     ChainTip Tip,
     DateTimeOffset TipTime,
