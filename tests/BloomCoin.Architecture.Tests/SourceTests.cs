@@ -16,13 +16,14 @@ public sealed partial class SourceTests
         "A source file has at most 500 lines.", "Move one of its jobs into a file of its own.",
         Texts.Where(file => Lines(file.Value) > LongestFile).Select(file => file.Key));
 
-    // Files with top-level statements have no namespace.
+    // Files with top-level statements have no namespace. Applications reach all subjects of Client with one using directive.
     [Fact]
     public void A_namespace_is_the_path_of_its_folder() => Rule.Check(
         "A namespace is the path of its folder.", "Change the namespace, or move the file.",
         from file in Texts
         let named = Namespace().Match(file.Value)
         where named.Success && named.Groups["name"].Value != FolderOf(file.Key)
+        where named.Groups["name"].Value != "BloomCoin.Client" || !file.Key.StartsWith("src/BloomCoin.Client/", StringComparison.Ordinal)
         select $"{file.Key}: {named.Groups["name"].Value}");
 
     // The analyzer bans these members too, but a pragma can disable it. The watch of the thread pool cannot use a
