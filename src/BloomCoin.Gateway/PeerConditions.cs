@@ -131,7 +131,8 @@ internal sealed class PeerConditions(
         var missing = configured.Missing.Select(peer => Describe("configured peer", peer));
         if (context.Time.GetElapsedTime(_alone) >= MissingTimeout)
             missing = missing.Concat(outbound.Seeds.Missing.Select(seed => Describe("seed", seed with { Since = Math.Max(seed.Since, _alone) })));
-        return string.Join("; ", missing.Prepend(admission.Lasting.Describe()).Prepend(DescribeBans()).OfType<string>()) is { Length: > 0 } text ? text : null;
+        string?[] parts = [DescribeBans(), admission.Lasting.Describe(), .. missing];
+        return string.Join("; ", parts.OfType<string>()) is { Length: > 0 } text ? text : null;
     }
 
     /// <summary>

@@ -10,7 +10,8 @@ using Microsoft.Extensions.Logging;
 namespace BloomCoin.Gateway.Listening;
 
 /// <summary>Runs the session of a connected socket from its first byte to its last, and reports it to the peer's grain.</summary>
-internal sealed class SessionHost(GatewayContext context, SessionRegistry sessions, MessageTable messages, Admission admission, BanView bans)
+internal sealed class SessionHost(
+    GatewayContext context, SessionRegistry sessions, MessageTable messages, Admission admission, BanView bans)
 {
     /// <summary>The interval at which a dialled peer's grain receives the figures of an open connection.</summary>
     private static readonly TimeSpan ReportEvery = TimeSpan.FromMinutes(5);

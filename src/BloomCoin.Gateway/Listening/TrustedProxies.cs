@@ -7,7 +7,7 @@ using BloomCoin.Peering.Protocol;
 namespace BloomCoin.Gateway.Listening;
 
 /// <summary>Learns a peer's address from the PROXY header of a balancer that the operator has named. Thread-safe.</summary>
-/// <remarks>Such a balancer must send the header. If it were optional, a peer behind the balancer could send one with any address.</remarks>
+/// <remarks>Such a balancer must send the header. Otherwise a peer behind the balancer could send one with any address.</remarks>
 internal sealed class TrustedProxies(IEnumerable<string> networks, LastingRefusals refusals, TimeProvider time)
 {
     /// <summary>The most connections that wait for their header. Further ones are closed.</summary>

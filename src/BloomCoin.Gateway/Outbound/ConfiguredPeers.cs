@@ -16,7 +16,9 @@ internal sealed class ConfiguredPeers(
     GatewayContext context, SessionRegistry sessions, SessionHost host, BanView bans, IOptions<GatewayOptions> options)
 {
     private readonly OutboundConnector[] _connectors =
-        [.. options.Value.Connect.Select(target => new OutboundConnector(HostAndPortAttribute.Parse(target), sessions, host, bans, context))];
+    [
+        .. options.Value.Connect.Select(target => new OutboundConnector(HostAndPortAttribute.Parse(target), sessions, host, bans, context)),
+    ];
 
     /// <summary>The peers that are not this node itself.</summary>
     public IEnumerable<OutboundConnector> Peers => _connectors.Where(connector => !connector.IsOwn);
@@ -28,7 +30,8 @@ internal sealed class ConfiguredPeers(
 }
 
 /// <summary>Maintains the connection to one configured peer: dials it, runs the session, waits, and dials again.</summary>
-internal sealed class OutboundConnector(DnsEndPoint target, SessionRegistry sessions, SessionHost host, BanView bans, GatewayContext context)
+internal sealed class OutboundConnector(
+    DnsEndPoint target, SessionRegistry sessions, SessionHost host, BanView bans, GatewayContext context)
 {
     /// <summary>For this long after the target has led to this node itself, its other addresses are preferred.</summary>
     private static readonly TimeSpan AvoidOwn = TimeSpan.FromSeconds(20);
@@ -141,11 +144,12 @@ internal sealed class OutboundConnector(DnsEndPoint target, SessionRegistry sess
     private void Miss(long since, CloseCause cause) =>
         (_missing, _session) = (new MissingPeer(target, _missing?.Since ?? since, cause), null);
 
-    /// <summary>Connects to the first address of the target that answers; returns null if this node's gateways report all of them.</summary>
+    /// <summary>Connects to the first address of the target that answers; returns null if this node's gateways report them all.</summary>
     private async Task<Socket?> Dial(CancellationToken stopping)
     {
         var own = context.Cluster.Addresses;
-        _addresses = Array.ConvertAll(await Dns.GetHostAddressesAsync(target.Host, stopping), address => new IPEndPoint(address, target.Port));
+        var resolved = await Dns.GetHostAddressesAsync(target.Host, stopping);
+        _addresses = Array.ConvertAll(resolved, address => new IPEndPoint(address, target.Port));
         var open = Array.FindAll(_addresses, address => !own.IsReported(address));
         if (open.Length == 0) return null;
         open = Array.FindAll(open, address => !bans.IsBannedManually(PeerAddress.AccountOf(address.Address)));

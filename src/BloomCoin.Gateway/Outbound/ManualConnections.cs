@@ -11,7 +11,7 @@ namespace BloomCoin.Gateway.Outbound;
 /// <summary>Opens the connections that an operator requests. Each is dialled once and not replaced when it ends.</summary>
 internal sealed class ManualConnections(GatewayContext context, SessionHost host)
 {
-    /// <summary>The time for the name, the dial and the handshake. It ends before the HTTP request does, which would blame this node.</summary>
+    /// <summary>The time for the name, the dial and the handshake. It ends before the HTTP request, which would blame this node.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(8);
 
     /// <summary>Connects to a peer. Completes with its address when the handshake is complete.</summary>

@@ -137,7 +137,9 @@ internal sealed partial class OutboundPeers
             if (step.Action == OutboundAction.Ask) await AskOne(stopping);
             if (step.Action == OutboundAction.Drop)
             {
-                var why = step.Connection!.Kind == OutboundKind.Spare ? "another network needs its place" : "its last announced block is the oldest";
+                var why = step.Connection!.Kind == OutboundKind.Spare
+                    ? "another network needs its place"
+                    : "its last announced block is the oldest";
                 _dials.Close(step.Connection.Address, DisconnectReason.ExtraOutbound, why);
             }
 

@@ -6,7 +6,7 @@ using System.Text;
 
 namespace BloomCoin.Peering.Protocol;
 
-/// <summary>The header with which a TCP balancer names the peer behind a connection: versions 1 and 2 of HAProxy's PROXY protocol.</summary>
+/// <summary>The header with which a TCP balancer names the peer behind a connection: versions 1 and 2 of the PROXY protocol.</summary>
 public static class ProxyHeader
 {
     /// <summary>The longest header that is accepted. Version 2 can have extensions, which are ignored.</summary>

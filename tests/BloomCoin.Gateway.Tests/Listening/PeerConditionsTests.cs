@@ -232,7 +232,8 @@ public sealed class PeerConditionsTests : IAsyncDisposable
 
         _gateway.Admission.Admit(IPEndPoint.Parse("10.0.0.33:2"))?.Dispose();
         conditions.Beat();
-        Assert.Matches("^this node keeps refusing 10.0.0.33, because .* share .*Bloom:Gateway:Trusted", TextOf(ConditionKind.PeerUnreachable));
+        Assert.Matches(
+            "^this node keeps refusing 10.0.0.33, because .* share .*Bloom:Gateway:Trusted", TextOf(ConditionKind.PeerUnreachable));
 
         _gateway.Time.Advance(LastingRefusals.Forgotten);
         conditions.Beat();

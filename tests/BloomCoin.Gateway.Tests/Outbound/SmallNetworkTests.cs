@@ -114,7 +114,8 @@ public sealed class SmallNetworkTests(ITestOutputHelper output) : IAsyncDisposab
         {
             var sessions = node.Gateway.Sessions.AllEstablished.ToList();
             if (sessions.Exists(session => session.Account == node.Banned)) yield return $"{node} is connected to the banned {node.Banned}";
-            var sealers = _nodes.Where(other => other.Key is not null && other != node && $"{other.Gateway.EndPoint.Address}" != node.Banned);
+            var sealers = _nodes
+                .Where(other => other.Key is not null && other != node && $"{other.Gateway.EndPoint.Address}" != node.Banned);
             foreach (var sealer in sealers.Where(sealer => !sessions.Exists(session => session.Peer!.Nonce == sealer.Gateway.Nonce)))
                 yield return $"{node} lacks {sealer}";
         }
@@ -131,7 +132,8 @@ public sealed class SmallNetworkTests(ITestOutputHelper output) : IAsyncDisposab
     private async Task<Node> Start(PrivateKey? key, bool isReachable = false, Node? seed = null)
     {
         var options = Options(isReachable || key is not null, seed);
-        var cluster = await GatewayCluster.Start(ChainParameters.Sealed(KeyedNetwork.Open), options, new GossipOptions(), key: key, time: _time);
+        var cluster = await GatewayCluster.Start(
+            ChainParameters.Sealed(KeyedNetwork.Open), options, new GossipOptions(), key: key, time: _time);
         _nodes.Add(new Node(cluster, key));
         return _nodes[^1];
     }

@@ -130,7 +130,8 @@ public sealed class AddressTableTests
         var placement = new AddressPlacement(Book.Secret);
         var places = Enumerable.Range(0, 10_000).Select(Book.Numbered).GroupBy(address => placement.OfNew(address, Book.Stranger)).First(group => group.Count() > 1).ToList();
         Assert.True(_book.Add(places[0]));
-        for (var index = 10_000; _book.Table.Count < AddressTable.Small; index++) _book.Add(Book.Numbered(index), Book.Numbered(index).Address);
+        for (var index = 10_000; _book.Table.Count < AddressTable.Small; index++)
+            _book.Add(Book.Numbered(index), Book.Numbered(index).Address);
         Assert.False(_book.Add(places[1]));
         _book.Time.Advance(TimeSpan.FromDays(31));
         Assert.True(_book.Add(places[1]));
