@@ -84,7 +84,7 @@ internal static class NodeConfiguration
         {
             sources.Add(new NodeVariables()).AddCommandLine([.. args.Where(argument => !IsShort(argument))]);
             var written = sources.Build();
-            return new ReadSettings(WrittenSettings.Normalize(written), IgnoredSettings.Find(written));
+            return new ReadSettings(Ports.FollowAdvertisedAddress(WrittenSettings.Normalize(written)), IgnoredSettings.Find(written));
         }
         catch (Exception exception) when (exception is InvalidDataException or IOException or UnauthorizedAccessException)
         {

@@ -142,7 +142,7 @@ public sealed class ClusterOptions
 
     /// <summary>
     /// The address at which other machines reach this silo. With it, the ports for silos and clients listen on all addresses, otherwise
-    /// only on loopback.
+    /// only on loopback. With an IPv6 address, <c>0.0.0.0</c> in <c>Listen</c> and <c>Entrance</c> includes IPv6.
     /// </summary>
     [IpAddress, Description("an IP address, such as 10.0.0.4")]
     public string? AdvertisedAddress { get; init; }

@@ -30,7 +30,12 @@ internal static class SiloSetup
             options.ServiceId = cluster.ServiceId;
         });
         if (cluster.SiloName is { } name) silo.Configure<SiloOptions>(options => options.SiloName = name);
-        silo.ConfigureEndpoints(SiloMembership.AddressOf(cluster), cluster.SiloPort, cluster.ClientPort, listenOnAnyHostAddress: cluster.AdvertisedAddress is not null);
+        silo.ConfigureEndpoints(SiloMembership.AddressOf(cluster), cluster.SiloPort, cluster.ClientPort);
+        silo.Configure<EndpointOptions>(options =>
+        {
+            options.SiloListeningEndpoint = new(Ports.SiloListener(cluster), cluster.SiloPort);
+            options.GatewayListeningEndpoint = new(Ports.SiloListener(cluster), cluster.ClientPort);
+        });
         var joining = new JoinFailure(TimeProvider.System);
         tls.Configure(silo, joining);
         SiloMembership.Configure(silo, previousGeneration, joining);

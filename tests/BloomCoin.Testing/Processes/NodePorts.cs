@@ -11,6 +11,9 @@ public sealed record NodePorts(int Gateway, int Http, int Silo, int Client)
     /// <summary>The address for HTTP; null for the same address.</summary>
     public string? HttpAddress { get; init; }
 
+    /// <summary>An address to advertise instead. The node then listens on 0.0.0.0, as the image does.</summary>
+    public string? Advertised { get; init; }
+
     public string GatewayAddress => $"{Address}:{Gateway}";
 
     /// <summary>The host and port for HTTP.</summary>
@@ -25,6 +28,12 @@ public sealed record NodePorts(int Gateway, int Http, int Silo, int Client)
         $"--Bloom:Cluster:SiloPort={Silo}",
         $"--Bloom:Cluster:ClientPort={Client}",
         .. Address == Loopback ? Array.Empty<string>() : [$"--Bloom:Cluster:AdvertisedAddress={Address}"],
+        .. Advertised is null ? Array.Empty<string>() :
+        [
+            $"--Bloom:Cluster:AdvertisedAddress={Advertised}",
+            $"--Bloom:Gateway:Listen=0.0.0.0:{Gateway}",
+            $"--Bloom:Http:Listen=0.0.0.0:{Http}",
+        ],
     ];
 
     /// <summary>Returns four ports that no other test gets.</summary>
