@@ -69,7 +69,7 @@ public sealed class GatewaySumsTests : IAsyncLifetime
     public async Task The_height_gets_the_sums_without_the_contributions()
     {
         for (var peer = 1ul; peer <= 3; peer++) await Gateway(0).Merge(Batch(Working, Of(peer, Around(0, 1))));
-        lock (_lock) Assert.Equal([0, 0, 0], _received.Select(batch => batch.Blob.Length));
+        lock (_lock) Assert.Empty(_received);
         Assert.Equal(3, (await Height.GetMerged())!.Contributors);
     }
 

@@ -32,7 +32,7 @@ internal static class RestoredColumns
         (nameof(FinalityState), Fate.Proved, "Final Commits FinalList Anchor Prepares OwnPrepare OwnCommit"),
         (nameof(FinalityState), Fate.Derived, "Used Restarts"),
         (nameof(FinalityState), Fate.Dropped, "Misfit Contradiction Stop FileMembers Lost"),
-        (nameof(FinalityState), Fate.Note, "Key Wait SuspendedWait Place IdSeed KnownNodes"),
+        (nameof(FinalityState), Fate.Note, "Key Wait SuspendedWait Place IdSeed KnownNodes RanAt"),
         ("mempool", Fate.Proved, "txid bytes"),
         ("mempool", Fate.Note, "number received is_local"),
         ("undone", Fate.Dropped, "header_id"),
