@@ -1,4 +1,5 @@
 using System.Net;
+using BloomCoin.Abstractions;
 using BloomCoin.Testing.Processes;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -37,6 +38,13 @@ internal sealed class TestSilo : IAsyncDisposable
         {
             silo.UseLocalhostClustering(siloPort, gatewayPort, serviceId: "bloomcoin", clusterId: cluster);
             if (without is not null) silo.Services.PostConfigure<GrainTypeOptions>(grains => grains.Classes.Remove(without));
+            silo.AddIncomingGrainCallFilter(call =>
+            {
+                var own = new SiloNetwork(node.Network, $"{node.Best[0]}", $"127.0.0.1:{gatewayPort}");
+                return RequestContext.Get(ExpectedNetwork.Key) is ExpectedNetwork expected && !expected.Matches(own)
+                    ? throw new OtherNetworkException($"{own}")
+                    : call.Invoke();
+            });
             adjust?.Invoke(silo);
         });
         var host = builder.Build();
