@@ -55,6 +55,10 @@ public sealed record StatusFacts(
     /// </summary>
     [JsonPropertyName("checked_height")]
     public int? CheckedHeight { get; init; }
+
+    /// <summary>The silos that the cluster has lost in the last day, and that no other silo has replaced; null if there are none.</summary>
+    [JsonPropertyName("lost_silos")]
+    public IReadOnlyList<string>? LostSilos { get; init; }
 }
 
 /// <summary>Whether a chain goes on as it should.</summary>

@@ -33,6 +33,9 @@ public sealed record WebSettings(bool IsLoopback, string? Token, IReadOnlyList<I
     /// <summary>Returns the height up to which a restored chain is checked; null if nothing is left to check.</summary>
     public Func<int?>? ReadCheckedHeight { get; init; }
 
+    /// <summary>Returns the names of the silos that the cluster has lost, and that no other silo has replaced.</summary>
+    public Func<IReadOnlyList<string>>? ListLostSilos { get; init; }
+
     /// <summary>The tokens beside <see cref="Token"/>, each with its own right.</summary>
     public IReadOnlyList<NamedToken> Tokens { get; init; } = [];
 

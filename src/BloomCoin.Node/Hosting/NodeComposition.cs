@@ -128,12 +128,14 @@ internal sealed class NodeComposition(
             IsClosed = () => !_http.Public && parameters.Definition?.Members is not null,
             ReadCheckedHeight = () => restored?.CheckedHeight,
         };
+        services.AddSingleton<LostSilos>().AddHostedService(provider => provider.GetRequiredService<LostSilos>());
         services.AddSingleton(link).AddBloomCoinWeb(settings).Replace(ServiceDescriptor.Singleton(silo =>
         {
             var (local, calls) = (silo.GetRequiredService<LocalChain>(), silo.GetRequiredService<StoreMetrics>().Calls);
             return settings with
             {
                 ReadLocalEnd = () => local.End,
+                ListLostSilos = silo.GetRequiredService<LostSilos>().List,
                 ReadLocalBalance = silo.GetBalanceReader(),
                 CopyDatabase = storage.DataDirectory is { } path ? () => SqliteBackup.Copy(path, damage => calls.Damage = damage) : null,
             };

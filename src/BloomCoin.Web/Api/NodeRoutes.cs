@@ -37,6 +37,7 @@ internal static class NodeRoutes
             Proposals = await unapproved is [_, ..] ids ? ids : null,
             FileOutdated = IsFileOutdated(network) ? true : null,
             CheckedHeight = settings.ReadCheckedHeight?.Invoke(),
+            LostSilos = settings.ListLostSilos?.Invoke() is [_, ..] lost ? lost : null,
             Health = await checking,
             Version = typeof(NodeRoutes).Assembly.GetName().Version!.ToString(3),
         };

@@ -5,7 +5,11 @@ namespace BloomCoin.Web.Live;
 
 /// <summary>The silos in the live view. Contains no addresses, because everybody may see it.</summary>
 /// <param name="Silos">The active silos by name; null if the list could not be read.</param>
-internal sealed record LiveCluster(IReadOnlyList<LiveSilo>? Silos);
+internal sealed record LiveCluster(IReadOnlyList<LiveSilo>? Silos)
+{
+    /// <summary>The names of the silos that were lost, and that no other silo has replaced.</summary>
+    public IReadOnlyList<string>? Lost { get; init; }
+}
 
 /// <summary>A silo. What it has not reported in time is null.</summary>
 /// <param name="Name">Its name.</param>

@@ -23,7 +23,8 @@ internal sealed class LiveReader(
     HealthPoll health,
     TimeProvider time,
     IOptions<JsonOptions> json,
-    IGrainFactory? grains = null)
+    IGrainFactory? grains = null,
+    WebSettings? settings = null)
 {
     private const int Blocks = 12, Payments = 6, MaxPeers = 1000;
 
@@ -128,7 +129,7 @@ internal sealed class LiveReader(
     {
         var cluster = await _silos.Read(cancellation);
         _connections = cluster.Silos?.Sum(silo => silo.Peers);
-        return cluster;
+        return cluster with { Lost = settings?.ListLostSilos?.Invoke() };
     }
 
     private async Task<LivePeers> ReadPeers(CancellationToken cancellation)

@@ -7,7 +7,7 @@ import { pendingBadge, title } from "./facts.js";
 import { List } from "./list.js";
 import { refundButton } from "./receiving.js";
 import { fileLink } from "./screen.js";
-import { refundedOf } from "./tally.js";
+import { netOf, refundedOf, refundFeesOf } from "./tally.js";
 import { addressLink, ago, blockLink, bloom, references, transactionLink } from "./values.js";
 
 const PageSize = 25;
@@ -68,8 +68,11 @@ function remember(transaction) {
 }
 
 // Returns what has not been refunded of each payment of a transaction.
-const leftOf = ({ payments = [] }) =>
-  payments.slice(0, MaxReferences).map(({ output, amount }) => amount - refundedOf([...paid.values()], output));
+function leftOf({ payments = [] }) {
+  const rows = [...paid.values()];
+  return payments.slice(0, MaxReferences)
+    .map(({ output, amount }) => netOf({ amount, refunded: refundedOf(rows, output), refundFees: refundFeesOf(rows, output) }));
+}
 
 function row(transaction, isOwn) {
   const { txid, height, final, time, received, sent, fee = 0, coinbase, contested, other, payments } = transaction;

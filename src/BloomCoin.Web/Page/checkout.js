@@ -5,10 +5,10 @@ import { make, replace, urlWith } from "./dom.js";
 import * as journal from "./journal.js";
 import { keySetup, passwordInput } from "./keySetup.js";
 import { NotPaid } from "./order.js";
-import { quote, readFunds } from "./payment.js";
+import { lessTheFee, quote, readFunds } from "./payment.js";
 import { receiving } from "./receiving.js";
 import { conditionsOf, isRefund, sumRefunds } from "./refunds.js";
-import { fault, largeAmount, party, quoted, receiptButton, sentence, ticket, verdict } from "./screen.js";
+import { CountedDigits, fault, largeAmount, party, quoted, receiptButton, sentence, ticket, verdict } from "./screen.js";
 import { send } from "./sending.js";
 import { parameter } from "./url.js";
 import { network, number, parseAmount, price, symbol, transactionLink } from "./values.js";
@@ -64,6 +64,12 @@ const heading = (verb, ...children) => make("div", { className: "asked" }, make(
 
 /** @param {StoredOrder} paid */
 const timeOf = paid => new Date(paid.block?.time ?? paid.signedAt).toLocaleString("en", { dateStyle: "medium", timeStyle: "short" });
+
+/**
+ * Returns whether the till had counted a payment when it asked for the rest.
+ * @param {string} txid
+ */
+const isCounted = txid => parameter("counted")?.split(",").includes(txid.slice(0, CountedDigits)) === true;
 
 /** Leads back to the till from which a refund was opened, or to the wallet. */
 function exitUrl() {
@@ -150,6 +156,12 @@ export class Checkout {
     this.#pay(stored, undefined, paid => this.#showPaid(paid, stored.block !== undefined));
   }
 
+  /** Stops drawing. A payment that was begun goes on. */
+  close() {
+    this.#turn++;
+    this.#refresh = undefined;
+  }
+
   /** @param {Child[]} children */
   #render(...children) {
     this.#refresh = undefined;
@@ -179,7 +191,7 @@ export class Checkout {
    * @param {Child} [notes]
    */
   #meetEarlier(paid, order, notes) {
-    return order.isRequest ? this.#showPaid(paid, true) : this.#askAgain(paid, order, notes);
+    return order.isRequest && !isCounted(paid.txid) ? this.#showPaid(paid, true) : this.#askAgain(paid, order, notes);
   }
 
   /**
@@ -202,6 +214,7 @@ export class Checkout {
     const key = this.#key, password = key.unlock && passwordInput("unlock"), problem = fault(), lack = fault();
     const top = make("div", { className: "steps" }), verb = isRefund(order) ? "Refund" : "Pay";
     const button = make("button", { id: "confirm", className: "primary", disabled: true }, verb);
+    const less = make("button", { type: "button", id: "less", hidden: true }, "Take the fee from the refund");
     const topUp = make("div", { className: "top-up", hidden: true }, receiving(key.address));
     const isOwn = order.payees.some(payee => payee.address === key.address);
     const ownRequest = isOwn && order.isRequest ? "This request is your own. The till does not count what its own key pays." : undefined;
@@ -226,6 +239,8 @@ export class Checkout {
         ["Fee", cost.mustJoin ? "a little, to join many small coins" : cost.fee > 0 && price(cost.fee)],
         ["You have", !cost.isShort && price(funds.available)],
       ])]);
+      const lower = cost.isShort && isRefund(order) && !obstacle && lessTheFee(order, funds, key.address);
+      Object.assign(less, { hidden: !lower, onclick: () => lower && this.open(lower, sentence("The fee is taken from the refund.")) });
       button.textContent = `${verb} ${price(amount)}${earlier ? " more" : ""}`;
       button.disabled = (obstacle ?? cost.fault) !== undefined;
       [lack.textContent, topUp.hidden] = [obstacle ?? cost.fault ?? "", obstacle !== undefined || !cost.isShort];
@@ -233,9 +248,9 @@ export class Checkout {
     await refresh();
     this.#turn++;
     this.#render(top, order.payees.length > 1 && listPayees(order), notes, isOwn && !ownRequest && sentence("This pays your own address."),
-      earlier && make("p", { id: "earlier", className: "sentence warning" },
+      earlier && !isCounted(earlier.txid) && make("p", { id: "earlier", className: "sentence warning" },
         `You paid ${price(earlier.amount)} with the same order on ${timeOf(earlier)}. This is another payment.`),
-      make("form", { onsubmit }, password && make("label", null, "Password of your key", password), problem, lack, button),
+      make("form", { onsubmit }, password && make("label", null, "Password of your key", password), problem, lack, button), less,
       topUp, this.#cancelButton());
     this.#follow(refresh);
   }

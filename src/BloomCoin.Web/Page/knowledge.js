@@ -71,5 +71,6 @@ export async function lookUp(txid) {
 export function learn(known, told) {
   if (!isFinalProved || known?.state !== "final") return told;
   const refundedFinally = Math.max(known.refundedFinally ?? 0, told.refundedFinally ?? 0);
-  return { ...told, state: "final", refunded: Math.max(told.refunded ?? 0, refundedFinally), refundedFinally };
+  const refundFees = Math.max(known.refundFees ?? 0, told.refundFees ?? 0);
+  return { ...told, state: "final", refundFees, refunded: Math.max(told.refunded ?? 0, refundedFinally), refundedFinally };
 }

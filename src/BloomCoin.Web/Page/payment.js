@@ -106,6 +106,14 @@ export function quote(order, funds, from, required) {
   return { amount, fee: 0n, isShort: true, fault: fault.filter(Boolean).join(" ") };
 }
 
+// Returns an order of one payee with the highest amount that leaves the fee, if only the fee is missing.
+export function lessTheFee(order, funds, from) {
+  const { payment } = plan({ ...order, isAll: true }, funds, from), [first, ...texts] = order.outputs;
+  if (!payment || funds.available < first.amount) return undefined;
+  const amount = Number(payment.amount);
+  return { ...order, payees: [{ ...order.payees[0], amount }], outputs: [{ ...first, amount }, ...texts] };
+}
+
 // Returns the funds of an address. A node may be behind, so a list is read again if it is too short for the order, or otherwise suspect.
 // Nothing shows that a list has all coins.
 export const readFunds = (address, order, required, isSuspect = () => false) => getCurrent(`addresses/${address}/available`,

@@ -111,17 +111,25 @@ export function copyButton(label, text) {
   return button;
 }
 
+/** The digits by which a code for the rest of a request names a payment that has arrived. */
+export const CountedDigits = 8;
+
 /**
  * Returns the address of the page that pays a link.
  * @param {string} link
+ * @param {string[]} counted The txids of the payments that have arrived. The checkout does not take one of them for the rest.
  */
-export const checkoutUrl = link => new URL(`wallet#${link}`, document.baseURI).href;
+export function checkoutUrl(link, counted = []) {
+  const query = counted.length > 0 ? `?counted=${counted.map(txid => txid.slice(0, CountedDigits))}` : "";
+  return new URL(`wallet${query}#${link}`, document.baseURI).href;
+}
 
 /**
  * Returns the QR code of a link, which opens the checkout. Phones keep no keys for pages over HTTP, so a code would lead them nowhere.
  * @param {string} link
+ * @param {string[]} [counted] As for checkoutUrl.
  */
-export function paymentCode(link) {
+export function paymentCode(link, counted) {
   if (!isSecureContext) {
     return [
       sentence("There is no code, because phones can pay only on pages with HTTPS. The command bloom pay takes this link:"),
@@ -129,7 +137,7 @@ export function paymentCode(link) {
     ];
   }
 
-  const frame = make("a", { id: "link", href: checkoutUrl(link) });
+  const frame = make("a", { id: "link", href: checkoutUrl(link, counted) });
   loadCode(frame);
   return [
     frame,

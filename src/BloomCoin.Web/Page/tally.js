@@ -8,10 +8,12 @@
  * @property {string} [payer] Missing if several addresses paid together.
  * @property {number} [refunded] The units that the till's key has sent back, final or not.
  * @property {number} [refundedFinally] Those of them that are final.
+ * @property {number} [refundFees] What sending them has cost. A key that has nothing else takes that from the refund.
  *
  * @typedef {object} Row A transaction of the history, as the API describes it.
  * @property {string} txid
  * @property {number} sent
+ * @property {number} [fee]
  * @property {number} [height]
  * @property {boolean} [final]
  * @property {boolean} [contested]
@@ -37,6 +39,13 @@ export const refundedOf = (rows, output) => rows.filter(row => row.sent > 0).fla
   .filter(payment => payment.reference === refundReference(output)).reduce((sum, payment) => sum + payment.amount, 0);
 
 /**
+ * Returns the fees of the refunds of an output.
+ * @param {Row[]} rows
+ * @param {string} output
+ */
+export const refundFeesOf = (rows, output) => rows.reduce((sum, row) => sum + (refundedOf([row], output) > 0 ? row.fee ?? 0 : 0), 0);
+
+/**
  * Returns the outputs that have exactly a reference, oldest first. One transaction can pay several requests.
  * @param {Row[]} rows Newest first.
  * @param {string} reference
@@ -50,11 +59,12 @@ export const findPayments = (rows, reference) => rows.toReversed().filter(row =>
     state: row.final ? "final" : row.height !== undefined ? "in_block" : row.contested ? "contested" : "pending",
     payer: row.and_others ? undefined : row.other,
     refunded: refundedOf(rows, output),
+    refundFees: refundFeesOf(rows, output),
     refundedFinally: refundedOf(rows.filter(one => one.final), output),
   })));
 
-/** @param {Payment} payment */
-export const netOf = ({ amount, refunded = 0 }) => Math.max(0, amount - refunded);
+/** @param {Pick<Payment, "amount" | "refunded" | "refundFees">} payment */
+export const netOf = ({ amount, refunded = 0, refundFees = 0 }) => amount - refunded > refundFees ? amount - refunded : 0;
 
 /** @param {Payment} payment */
 export const isRefunding = ({ refunded = 0, refundedFinally = 0 }) => refunded > refundedFinally;

@@ -34,7 +34,7 @@ const Headlines = {
 /** @type {Record<Payment["state"], string>} */
 const States = { pending: "pending", contested: "contested", in_block: "not final yet", final: "final", undone: "undone" };
 
-const Keys = ["1", "2", "3", "4", "5", "6", "7", "8", "9", ".", "0", "⌫"], MaxEarlier = 20;
+const Keys = ["1", "2", "3", "4", "5", "6", "7", "8", "9", ".", "0", "⌫"], MaxEarlier = 20, MaxCounted = 10;
 
 const Prompt = isSecureContext ? "Scan to pay" : "To pay";
 
@@ -142,6 +142,7 @@ async function describe(request, canRefund) {
   // What is missing has the same reference, so that the parts add up.
   const query = new URLSearchParams({ to: address, amount: coins(Math.max(0, rest)), reference });
   const link = outcome === "short" ? (await get(`payment-request?${query}`)).link : request.link;
+  const counted = payments.filter(one => one.amount === rest && one.state !== "undone").map(one => one.output).slice(-MaxCounted);
   const isContested = payments.some(payment => payment.state === "contested");
   const words = {
     waiting: "",
@@ -162,11 +163,11 @@ async function describe(request, canRefund) {
       ? make("div", { className: "asked", role: "status" }, make("h1", null, Prompt), largeAmount(amount))
       : verdict(outcome === "refunding" ? "pending" : outcome, Headlines[outcome], !isOpen && largeAmount(figure), sentence(words)),
     outcome !== "waiting" && isOpen && make("p", { className: "rest" }, `${Prompt} `, make("b", null, price(figure))),
-    isOpen && paymentCode(link),
+    isOpen && paymentCode(link, counted),
     ticket([["For", quoted(reference)], ["To", isOpen && party(address)]]),
     payments.length > 0 && make("ul", { className: "parts", "aria-label": "Payments" },
       payments.map(payment => describePayment(request, payment, canRefund, outcome === "over" ? final - amount : 0))),
-    make("div", { className: "pair" }, isOpen && copyButton("Copy the link", checkoutUrl(link)),
+    make("div", { className: "pair" }, isOpen && copyButton("Copy the link", checkoutUrl(link, counted)),
       make("a", { id: "next", className: isOpen || outcome === "pending" ? "button" : "button primary", href: `till${location.search}` },
         "New amount")),
   ];

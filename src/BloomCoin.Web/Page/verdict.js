@@ -24,6 +24,9 @@ let known = {};
 /** @type {{ blocks: number, payments: number } | undefined} */
 let recent;
 
+/** @type {string[]} The silos that were lost, and that no other silo has replaced. */
+let lostSilos = [];
+
 /** The seconds since the last state. They are counted, so that a computer that wakes from sleep raises no alarm. */
 let silence = 0;
 
@@ -39,6 +42,7 @@ export function watchHealth() {
     state: state => [known.state, known.lost, silence] = [state, undefined, 0],
     lost: lost => known.lost = lost,
     health: health => known.health = health,
+    cluster: cluster => lostSilos = cluster.lost ?? [],
     vitals: vitals => recent = vitals.recent,
   };
   for (const [kind, handle] of Object.entries(handlers)) {
@@ -106,6 +110,11 @@ function judge(needsOperator, isStale) {
     : silent ? `${silent} takes long to answer.`
     : state?.pace?.state === "stalled" ? describeWork() : undefined;
   if (delay) return { state: "slow", title: "Slow", detail: delay };
+  if (lostSilos.length > 0) {
+    const detail = `The cluster has lost ${lostSilos.join(" and ")}, without a replacement. The other silos carry on.`;
+    return { state: "healthy", title: `Healthy, but ${lostSilos.length === 1 ? "a silo is" : "silos are"} lost`, detail };
+  }
+
   return { state: "healthy", title: "Healthy", detail: gone ? `${gone} has left the cluster. The other silos carry on.` : describeWork() };
 }
 

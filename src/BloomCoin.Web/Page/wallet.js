@@ -58,9 +58,17 @@ async function showLink(link, key, reason) {
 
 async function showKey(key) {
   const [[balance, history], undecided] = await Promise.all([holdingsOf(key.address, true), journal.listUndecided(key.address)]);
-  const checkout = new Checkout(key, () => showOnly(...parts));
+  const checkout = new Checkout(key, () => window.history.back());
+  addEventListener("popstate", () => {
+    checkout.close();
+    showOnly(...parts);
+  });
   const checkOut = async (order, notes) => {
-    await checkout.open(order, notes);
+    window.history.pushState(null, "");   // so that Back leads to the form
+    await checkout.open(order, notes).catch(failure => {
+      window.history.back();
+      throw failure;
+    });
     showOnly(checkout.element);
     scrollTo(0, 0);
   };

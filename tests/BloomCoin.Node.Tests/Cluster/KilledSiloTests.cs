@@ -57,6 +57,8 @@ public sealed class KilledSiloTests(PostgreSqlServer server)
                 await ServiceIsBack(silo.Name, tips, successors.Gateway.Ports.Gateway);
             }
 
+            await Eventually.Passes(async () => Assert.Contains(
+                "no silo has replaced it", (await Bloom.Run(successors.Gateway, "status")).Line, StringComparison.Ordinal));
             await Agree(node, peer);
             await events.Grow("all silos are replaced");
             await stop.CancelAsync();

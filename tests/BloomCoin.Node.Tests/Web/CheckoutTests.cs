@@ -155,6 +155,16 @@ public sealed class CheckoutTests(ShopNode shop) : IDisposable
     }
 
     [Fact]
+    public async Task Back_on_the_confirmation_leads_to_the_form_with_what_was_typed()
+    {
+        await using var phone = await shop.OpenPhone(_guest, "/wallet");
+        await phone.Order(_owner.Address, "7");
+        await phone.Shows("#confirm", "Pay 7 SHOP");
+        await phone.Page.GoBackAsync();
+        await Assertions.Expect(phone.Page.Locator("#amount")).ToHaveValueAsync("7");
+    }
+
+    [Fact]
     public async Task A_key_of_another_type_is_refused_with_a_reason()
     {
         using var other = System.Security.Cryptography.ECDsa.Create();

@@ -26,7 +26,7 @@ public sealed class ScriptedViewTests
         await Shows("failover", 2, "Recovering", "compute-1 has left the cluster");
         Assert.Equal(place, await Read(page, "document.getElementById('flow').offsetTop"));
         await Shows("healed", 2, "Recovering", "just begun to work again");
-        await Shows("healed", 6, "Healthy", "The other silos carry on");
+        await Shows("healed", 30, "Healthy, but a silo is lost", "has lost compute-1, without a replacement");
         await Shows("stalled", 2, "Needs an operator", "The next block is overdue");
         await Expect(page.Locator("#attention")).ToContainTextAsync("start one of e6babfe1");
         await Shows("unreachable", 2, "Reconnecting", "this page keeps trying");

@@ -1,5 +1,4 @@
 using System.Runtime.Versioning;
-using System.Text.Json.Nodes;
 using BloomCoin.Api;
 using BloomCoin.Keys;
 using Microsoft.Playwright;
@@ -77,7 +76,7 @@ public sealed class StoredOrderTests(ShopNode shop) : IDisposable
         await shop.Pay(new Payee(_guest.Address, 20 * Coin));
         await using var phone = await shop.OpenPhone(_guest, Request);
         await phone.Page.Locator("#confirm:enabled").WaitForAsync();
-        await phone.Page.RouteAsync("**/api/v1/network", route => Change(route, network => network["genesis"] = new string('0', 64)));
+        await phone.Page.RouteAsync("**/api/v1/network", route => WalletSteps.Change(route, one => one["genesis"] = new string('0', 64)));
         await phone.Confirm("Not paid");
         await phone.Shows(".verdict", "another network");
         Assert.Equal(20, await shop.BalanceOf(_guest.Address));
@@ -105,7 +104,8 @@ public sealed class StoredOrderTests(ShopNode shop) : IDisposable
         await shop.Pay(new Payee(_guest.Address, 20 * Coin));
         await using var phone = await shop.OpenPhone(_guest, Request);
         var signed = new System.Collections.Concurrent.ConcurrentDictionary<string, bool>(StringComparer.Ordinal);
-        await phone.Page.RouteAsync("**/available", route => Change(route, funds => funds["fee_rate"] = signed.IsEmpty ? 0 : 1000));
+        await phone.Page.RouteAsync("**/available", route =>
+            WalletSteps.Change(route, funds => funds["fee_rate"] = signed.IsEmpty ? 0 : 1000));
         await phone.Page.RouteAsync(WalletSteps.Submissions, route =>
         {
             signed[route.Request.PostData!] = true;
@@ -118,7 +118,7 @@ public sealed class StoredOrderTests(ShopNode shop) : IDisposable
         await phone.Page.Locator("#raise").ClickAsync();
         await phone.Shows(".ticket", "Fee");
         Assert.Single(signed);
-        await phone.Page.UnrouteAllAsync(new() { Behavior = Microsoft.Playwright.UnrouteBehavior.IgnoreErrors });
+        await phone.Page.UnrouteAllAsync(new() { Behavior = UnrouteBehavior.IgnoreErrors });
     }
 
     [Theory, InlineData(false), InlineData(true)]   // another node may still have the first transaction
@@ -137,7 +137,7 @@ public sealed class StoredOrderTests(ShopNode shop) : IDisposable
         });
         await phone.Confirm("No answer yet");
         await shop.Pay(new Payee(_guest.Address, 100 * Coin));
-        await phone.Page.RouteAsync("**/available", route => Change(route, funds => funds["fee_rate"] = 2));
+        await phone.Page.RouteAsync("**/available", route => WalletSteps.Change(route, funds => funds["fee_rate"] = 2));
         await phone.Leave();   // the page has just heard of the coins, and submits again
         isRaised = true;
         await phone.Page.GotoAsync(Browser.At(shop.Node, Request).AbsoluteUri);
@@ -157,7 +157,7 @@ public sealed class StoredOrderTests(ShopNode shop) : IDisposable
     public async Task Without_a_block_that_frees_the_coins_the_page_says_after_a_minute_that_nothing_was_sent()
     {
         await using var phone = await shop.OpenPhone(_guest, "/wallet");
-        await phone.Page.RouteAsync("**/available", route => Change(route, funds => funds["waiting"] = Coin));
+        await phone.Page.RouteAsync("**/available", route => WalletSteps.Change(route, funds => funds["waiting"] = Coin));
         await phone.Order(_owner.Address, "all");
         await phone.Shows("#confirm", "Pay 1 SHOP");
         await phone.Confirm("Paying…");
@@ -166,13 +166,6 @@ public sealed class StoredOrderTests(ShopNode shop) : IDisposable
         // Only the date moves. Timers that move too would end a request in flight.
         await phone.Page.EvaluateAsync("() => { const { now } = Date; Date.now = () => now() + 61_000; }");
         await phone.Shows(".verdict", "Nothing was sent");
-    }
-
-    private static async Task Change(IRoute route, Action<JsonNode> change)
-    {
-        var answer = JsonNode.Parse(await (await route.FetchAsync()).BodyAsync())!;
-        change(answer);
-        await route.FulfillAsync(new() { Body = answer.ToJsonString() });
     }
 
     /// <summary>Stores the request with the id and the fields of that version, and with a transaction that no node has.</summary>

@@ -66,6 +66,43 @@ public sealed class TillTests(ShopNode shop) : IDisposable
     }
 
     [Fact]
+    public async Task The_code_for_the_second_half_is_paid_once_by_the_phone_that_has_paid_the_first()
+    {
+        using var guest = PrivateKey.Generate();
+        await shop.Pay(new Payee(guest.Address, 20 * Coin));
+        await using var till = await shop.OpenPhone(_owner, "/till");
+        await using var phone = await shop.OpenPhone(guest, $"/wallet#{await till.Charge("10", "") with { Amount = 5 * Coin }}");
+        await phone.Confirm();
+        await till.Says("Too little");
+        await till.ReadCode();
+        var rest = (await till.Page.Locator("#link").GetAttributeAsync("href"))!;
+
+        await phone.Page.GotoAsync(rest);
+        await phone.Shows("#confirm", "Pay 5 SHOP");
+        await phone.Confirm();
+        await till.Says("Paid");
+        await phone.Leave();
+        await phone.Page.GotoAsync(rest);
+        await phone.Says("You paid before");
+    }
+
+    [Fact]
+    public async Task A_new_shop_takes_the_fee_from_its_first_refund()
+    {
+        await using var till = await shop.OpenPhone(_owner, "/till");
+        await till.Page.RouteAsync("**/available*", route => WalletSteps.Change(route, funds => funds["fee_rate"] = 1));
+        await shop.Pay(Part(await till.Charge("10", ""), 10));
+        await till.Page.Locator("a.refund").ClickAsync();
+        await till.Page.Locator("#less").ClickAsync();
+        await till.Shows("#confirm", "Refund 9.99999");
+        await till.Confirm();
+        await till.Page.Locator("#done").ClickAsync();
+        await till.Says("Refunded");
+        await till.Shows(".verdict .sum", "9.99999");
+        await till.Page.UnrouteAllAsync(new() { Behavior = UnrouteBehavior.IgnoreErrors });
+    }
+
+    [Fact]
     public async Task A_till_takes_neither_the_stream_nor_the_history_of_another_network()
     {
         await using var proxy = await ReverseProxy.Start(Browser.At(shop.Node));

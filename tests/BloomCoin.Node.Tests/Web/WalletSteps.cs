@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using BloomCoin.Chain;
 using BloomCoin.Keys;
 using Microsoft.Playwright;
@@ -13,9 +14,9 @@ internal static class WalletSteps
         Assertions.Expect(browser.Page.Locator(selector)).ToContainTextAsync(text);
 
     /// <summary>Waits for the headline of the checkout or the till, and checks that the screen fits a phone's width.</summary>
-    public static async Task Says(this Browser browser, string headline)
+    public static async Task Says(this Browser browser, string headline, string selector = ".terminal h1")
     {
-        await Assertions.Expect(browser.Page.Locator(".terminal h1")).ToHaveTextAsync(headline);
+        await Assertions.Expect(browser.Page.Locator(selector)).ToHaveTextAsync(headline);
         Assert.Equal(browser.Page.ViewportSize!.Width, await browser.Page.EvaluateAsync<int>("document.documentElement.scrollWidth"));
     }
 
@@ -50,6 +51,14 @@ internal static class WalletSteps
     {
         await browser.Page.EvaluateAsync("() => { window.fetch = () => new Promise(() => {}); }");
         await browser.Page.GotoAsync(new Uri(new Uri(browser.Page.Url), "/icon.svg").AbsoluteUri);
+    }
+
+    /// <summary>Changes the JSON of the node's answer.</summary>
+    public static async Task Change(IRoute route, Action<JsonNode> change)
+    {
+        var answer = JsonNode.Parse(await (await route.FetchAsync()).BodyAsync())!;
+        change(answer);
+        await route.FulfillAsync(new() { Body = answer.ToJsonString() });
     }
 
     /// <summary>Opens the same URL in another tab.</summary>

@@ -90,7 +90,8 @@
       name: `gateway-${i + 1}`, is_gateway: true, grains: { Peer: 101, PhaseMerge: 2 }, peers: 101, phases: 96, sent: 17e5, bandwidth: 2e7,
     }));
     const compute = list(2, i => ({ name: `compute-${i + 1}`, is_gateway: false, grains: chain }));
-    send("cluster", { silos: [...gateways, ...compute.slice(scene === "failover" || scene === "healed" ? 1 : 0)] });
+    const lost = scene === "failover" || scene === "healed" ? [compute[0].name] : [];
+    send("cluster", { silos: [...gateways, ...compute.slice(lost.length)], lost });
   }
 
   /** @param {boolean} isPast Whether the clock has jumped over this second. Its summaries are then left out, as for a slow viewer. */

@@ -39,6 +39,7 @@ public static class StatusText
         sheet.Add("time", facts.Time);
         TipText.WriteFinal(facts.FinalBlock, sheet);
         if (facts.Health is { } health) sheet.Add("health", health.ToLine());
+        foreach (var silo in facts.LostSilos ?? []) sheet.Add("lost", $"{silo} has left the cluster, and no silo has replaced it");
         if (facts.CheckedHeight is { } done) sheet.Add("restored", $"checked up to height {done}; the rest is only as true as the backup");
         foreach (var id in facts.Proposals ?? []) sheet.Add("proposal", $"{id} waits for this sealer: see bloom network proposals");
         if (facts.FileOutdated == true) sheet.Add("file", $"lacks a change of the sealers: {ProposalSession.ReplaceFile}");
