@@ -54,6 +54,17 @@ public sealed class GrainPagesTests
 
         await Expect(page.Locator("[data-event=invalid_phase] td")).ToHaveTextAsync(["1", "−0.20", "−0.20"]);
         await Expect(page.Locator("#reputation .score")).ToHaveTextAsync("0.80");
+        using (var api = new ApiClient(Browser.At(node), Token))
+        {
+            // Unless somebody looks, a gateway reports the second valid phase only after five minutes.
+            for (byte count = 1; count <= 2; count++)
+            {
+                var next = (await api.Get("tip", ApiJson.Default.TipFacts)).Height + 1;
+                await liar.Send(Wire.Phase((uint)next, coherence: 1, Enumerable.Repeat(count, 126).ToArray()), Cancellation);
+                await Expect(page.Locator("[data-event=valid_phase] td").First).ToHaveTextAsync($"{count}");
+            }
+        }
+
         await browser.AssertAccessible();
         await BansAndLifts(page);
         (await Connect(node, Liar, "/back:1/")).Dispose();
