@@ -48,7 +48,39 @@ public sealed record AvailableFacts(
     /// </summary>
     [JsonPropertyName("fee_rate")]
     public ulong? FeeRate { get; init; }
+
+    /// <summary>The transactions that claim the requested names; null if the node has not looked any up. Sign no order then.</summary>
+    [JsonPropertyName("claims")]
+    public IReadOnlyList<ClaimFacts>? Claims { get; init; }
+
+    /// <summary>The output that a marked transaction must spend, because the network's blocks may repeat a claim; otherwise null.</summary>
+    [JsonPropertyName("must_spend")]
+    public AvailableOutputFacts? MustSpend { get; init; }
+
+    /// <summary>True if the payer must not sign now, because it needs such an output and has none that is free; otherwise null.</summary>
+    [JsonPropertyName("must_wait")]
+    public bool? MustWait { get; init; }
 }
+
+/// <summary>The claims of a payer.</summary>
+/// <param name="Address">The payer.</param>
+/// <param name="Claims">One entry for each requested name that is claimed.</param>
+public sealed record ClaimsFacts(
+    [property: JsonPropertyName("address")] string Address,
+    [property: JsonPropertyName("claims")] IReadOnlyList<ClaimFacts> Claims) : ApiRecord;
+
+/// <summary>The transaction that claims a name for its payer.</summary>
+/// <param name="Name">The name in its mark, 32 hexadecimal digits.</param>
+/// <param name="Digest">The digest in its mark, 32 hexadecimal digits.</param>
+/// <param name="Txid">The transaction id.</param>
+/// <param name="Block">The block that contains it; null if it is pending.</param>
+/// <param name="Fee">The fee in units; null if it is in a block.</param>
+public sealed record ClaimFacts(
+    [property: JsonPropertyName("name")] string Name,
+    [property: JsonPropertyName("digest")] string Digest,
+    [property: JsonPropertyName("txid")] string Txid,
+    [property: JsonPropertyName("block")] BlockPlaceFacts? Block,
+    [property: JsonPropertyName("fee")] ulong? Fee = null) : ApiRecord;
 
 /// <summary>An output that a payment can spend now.</summary>
 /// <param name="Output">The output as txid:index.</param>
@@ -61,7 +93,7 @@ public sealed record AvailableOutputFacts(
 
 /// <summary>A page of the unspent outputs of an address.</summary>
 /// <param name="Height">The height of the tip.</param>
-/// <param name="Unspent">The outputs, ordered by txid and index.</param>
+/// <param name="Unspent">The outputs, largest first.</param>
 /// <param name="Next">The path of the next page; null for the last one.</param>
 public sealed record UnspentPage(
     [property: JsonPropertyName("height")] int Height,

@@ -33,6 +33,7 @@ namespace BloomCoin.Api;
 [JsonSerializable(typeof(PayeesFacts))]
 [JsonSerializable(typeof(BalanceFacts))]
 [JsonSerializable(typeof(AvailableFacts))]
+[JsonSerializable(typeof(ClaimsFacts))]
 [JsonSerializable(typeof(UnspentPage))]
 [JsonSerializable(typeof(HistoryPage))]
 [JsonSerializable(typeof(PhasesFacts))]

@@ -49,6 +49,10 @@ public sealed record StatusFacts(
     [JsonPropertyName("file_outdated")]
     public bool? FileOutdated { get; init; }
 
+    /// <summary>True if the sealers should adopt the rule that accepts each id of a payer only once; otherwise null.</summary>
+    [JsonPropertyName("claims_due")]
+    public bool? ClaimsDue { get; init; }
+
     /// <summary>
     /// The height up to which the node has checked its restored chain; null if nothing is left to check. Until then, its answers are only
     /// as true as the backup.
@@ -166,6 +170,10 @@ public sealed record NetworkFacts(
     /// <summary>The least fee that mempools accept, in units a byte, until a change replaces it; null if the network sets none.</summary>
     [JsonPropertyName("fee_rate")]
     public ulong? FeeRate { get; init; }
+
+    /// <summary>The height from which the network accepts each id of a payer only once; null if it lacks that rule.</summary>
+    [JsonPropertyName("claims_from")]
+    public int? ClaimsFrom { get; init; }
 }
 
 /// <summary>Coins that exist from the start of a network.</summary>

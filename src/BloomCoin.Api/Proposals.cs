@@ -34,6 +34,10 @@ public sealed record NetworkChangeFacts
     /// <summary>The least fee, in units a byte.</summary>
     [JsonPropertyName("fee_rate")]
     public ulong? FeeRate { get; init; }
+
+    /// <summary>True if the network accepts each id of a payer only once afterwards.</summary>
+    [JsonPropertyName("claims")]
+    public bool? Claims { get; init; }
 }
 
 /// <summary>An amendment that is proposed or adopted.</summary>

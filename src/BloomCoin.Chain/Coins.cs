@@ -41,9 +41,17 @@ internal enum CoinStatus
 /// undone.
 /// </remarks>
 /// <param name="below">Looks up outputs that this layer has not changed, in the store or in the view below.</param>
-internal sealed class CoinView(Func<OutPoint, CoinState> below)
+/// <param name="isClaimedBelow">Looks up claims in the same way; null if there are none below.</param>
+internal sealed class CoinView(Func<OutPoint, CoinState> below, Func<PayerClaim, bool>? isClaimedBelow)
 {
     private readonly Dictionary<OutPoint, CoinState> _changed = [];
+    private readonly HashSet<PayerClaim> _claims = [];
+
+    /// <summary>Creates a view on top of outputs without claims.</summary>
+    public CoinView(Func<OutPoint, CoinState> below)
+        : this(below, null)
+    {
+    }
 
     /// <summary>The number of outputs that were created or spent in this layer.</summary>
     public int Count => _changed.Count;
@@ -51,12 +59,16 @@ internal sealed class CoinView(Func<OutPoint, CoinState> below)
     /// <summary>Looks up an output in this layer and those below it.</summary>
     public CoinState Find(OutPoint output) => _changed.TryGetValue(output, out var state) ? state : below(output);
 
-    /// <summary>Creates an empty layer on top of this one.</summary>
-    public CoinView Above() => new(Find);
+    /// <summary>Returns whether a transaction in this layer or below it has a claim.</summary>
+    public bool IsClaimed(PayerClaim claim) => _claims.Contains(claim) || isClaimedBelow?.Invoke(claim) == true;
 
-    /// <summary>Spends the inputs and adds the outputs of a transaction that has been checked.</summary>
+    /// <summary>Creates an empty layer on top of this one.</summary>
+    public CoinView Above() => new(Find, IsClaimed);
+
+    /// <summary>Spends the inputs and adds the outputs and the claim of a transaction that has been checked.</summary>
     public void Apply(Transaction transaction, int height)
     {
+        if (Mark.Of(transaction) is { } mark) _claims.Add(new PayerClaim(Find(transaction.Inputs[0].Spends).Coin.Address, mark.Name));
         if (!transaction.IsCoinbase)
         {
             foreach (var input in transaction.Inputs) _changed[input.Spends] = CoinState.Spent(Find(input.Spends).Coin);
@@ -75,6 +87,7 @@ internal sealed class CoinView(Func<OutPoint, CoinState> below)
     {
         Expect(above.Count);
         foreach (var (output, state) in above._changed) _changed[output] = state;
+        _claims.UnionWith(above._claims);
     }
 
     /// <summary>Makes room for the first changes. A table that grew to the size of a full block would leave twice that as large garbage.</summary>

@@ -54,7 +54,10 @@ public sealed record NetworkDefinition(
     /// <summary>The network for development. Everybody can derive the private key of its only sealer (spec/networks 1.4).</summary>
     public static NetworkDefinition Devnet { get; } = new(
         "devnet", GenesisTime: 1_735_689_600, BlockTime: 5,
-        [Hash256.Parse("1dc72aadefae14b0e846eed4cd638157cea018933debc080a07d6987ba85caf4")], Changes: [], Seeds: []);
+        [Hash256.Parse("1dc72aadefae14b0e846eed4cd638157cea018933debc080a07d6987ba85caf4")], Changes: [], Seeds: [])
+    {
+        HasClaims = true,
+    };
 
     /// <summary>What each block creates, in units; null for the reward of mainnet, which halves.</summary>
     public ulong? Reward { get; init; }
@@ -85,6 +88,12 @@ public sealed record NetworkDefinition(
 
     /// <summary>The least fee that mempools accept, in units a byte; null if the network sets none. A policy, not a rule.</summary>
     public ulong? FeeRate { get; init; }
+
+    /// <summary>Whether no block may repeat a claim, from block 1 on (spec/chain 4.4).</summary>
+    public bool HasClaims { get; init; }
+
+    /// <summary>The first height at which no block may repeat a claim; null if the network lacks that rule.</summary>
+    public int? ClaimsFrom => HasClaims ? 1 : Changes.FirstOrDefault(change => change.AddsClaims)?.Height;
 
     /// <summary>
     /// The proofs of the amendments that have completed this definition, oldest first. A file has their entries, but not them.
@@ -208,6 +217,9 @@ public sealed record SealerChange(int Height, IReadOnlyList<Hash256> Sealers)
 
     /// <summary>The least fee from there on, in units a byte; null if that does not change.</summary>
     public ulong? FeeRate { get; init; }
+
+    /// <summary>Whether no block may repeat a claim from there on. Nothing ends that rule.</summary>
+    public bool AddsClaims { get; init; }
 
     /// <summary>
     /// The hash of the block before that height, which the operators declare final; null if the sealers hand over by their votes.

@@ -20,7 +20,7 @@ internal static class NetworkFile
     private static readonly JsonDocumentOptions Lenient = new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip };
 
     /// <summary>The fields of an entry of <c>changes</c>, beside its height.</summary>
-    private static readonly string[] Changeable = ["sealers", "reward", "quorum", "parent", "feeRate"];
+    private static readonly string[] Changeable = ["sealers", "reward", "quorum", "parent", "feeRate", "claims"];
 
     /// <summary>The file that was read last. A node reads its own several times when it starts, and then every few seconds.</summary>
     private static volatile KnownFile? _last;
@@ -62,6 +62,7 @@ internal static class NetworkFile
             definition.Members is null ? null : ToText(definition.Members),
             definition.Quorum,
             definition.FeeRate,
+            definition.HasClaims && definition.Name != NetworkDefinition.Devnet.Name ? true : null,   // its name implies the field
             ToCoins(definition.Reward),
             definition.Allocations.Count == 0 ? null : [.. definition.Allocations.Select(output => new WrittenAllocation(output.Address.ToString(), ToCoins(output.Amount)!.Value))],
             definition.IdleTime,
@@ -74,20 +75,21 @@ internal static class NetworkFile
     /// <summary>Returns an entry of <c>changes</c>. One that changes something else does not repeat the same sealers.</summary>
     private static WrittenChange Written(SealerChange change, IReadOnlyList<Hash256> before, bool marksAmendments) => new(
         change.Height,
-        change is not { Reward: null, Quorum: null, FeeRate: null, Parent: null } && change.Sealers.SequenceEqual(before)
+        change is not { Reward: null, Quorum: null, FeeRate: null, Parent: null, AddsClaims: false } && change.Sealers.SequenceEqual(before)
             ? null
             : ToText(change.Sealers),
         change.Quorum,
         change.Parent?.ToString(),
         marksAmendments && change.IsAmendment ? true : null,
         ToCoins(change.Reward),
-        change.FeeRate);
+        change.FeeRate,
+        change.AddsClaims ? true : null);
 
     private static NetworkDefinition Read(JsonElement file)
     {
         var fields = new Fields(
             file, "", ["name", "genesisTime", "blockTime", "sealers"],
-            ["changes", "seeds", "reward", "allocations", "idleTime", "symbol", "quorum", "feeRate", "members", "minBlockTimeMs"]);
+            ["changes", "seeds", "reward", "allocations", "idleTime", "symbol", "quorum", "feeRate", "members", "minBlockTimeMs", "claims"]);
         var genesisTime = ReadNumber(fields["genesisTime"], "genesisTime", 0, uint.MaxValue, $"0 to {uint.MaxValue} seconds since 1970, as a whole number");
         var blockTime = ReadNumber(fields["blockTime"], "blockTime", NetworkDefinition.MinBlockTime, NetworkDefinition.MaxBlockTime, $"{NetworkDefinition.MinBlockTime} to {NetworkDefinition.MaxBlockTime} seconds, as a whole number");
         var sealers = ReadSealers(fields["sealers"], "sealers");
@@ -105,6 +107,7 @@ internal static class NetworkFile
             Quorum = quorum,
             MinBlockTimeMs = ReadMinBlockTime(fields),
             FeeRate = ReadFeeRate(fields, ""),
+            HasClaims = ReadClaims(fields, "") || name == NetworkDefinition.Devnet.Name,
             Reward = reward,
             Allocations = allocations,
             IdleTime = !fields.Has("idleTime") ? null : (uint)ReadNumber(
@@ -133,6 +136,7 @@ internal static class NetworkFile
                 Reward = ReadReward(fields, path),
                 Quorum = ReadQuorum(fields, path, sealers.Length),
                 FeeRate = ReadFeeRate(fields, path),
+                AddsClaims = ReadClaims(fields, path),
                 IsAmendment = fields.Has("amendment") && (fields["amendment"].ValueKind == JsonValueKind.True && fields.Has("parent")
                     ? true
                     : throw Wrong($"{path}amendment", fields["amendment"], "true, beside parent")),
@@ -171,6 +175,9 @@ internal static class NetworkFile
     private static ulong? ReadFeeRate(Fields fields, string path) => !fields.Has("feeRate") ? null : (ulong)ReadNumber(
         fields["feeRate"], path + "feeRate", 0, (long)NetworkDefinition.MaxFeeRate,
         $"0 to {NetworkDefinition.MaxFeeRate} units a byte, as a whole number");
+
+    private static bool ReadClaims(Fields fields, string path) => fields.Has("claims")
+        && (fields["claims"].ValueKind == JsonValueKind.True ? true : throw Wrong(path + "claims", fields["claims"], "true"));
 
     private static ulong? ReadReward(Fields fields, string path) => fields.Has("reward")
         ? ReadCoins(fields["reward"], path + "reward", 0, NetworkDefinition.MaxReward, $"0 to {NetworkDefinition.MaxReward / Constants.UnitsPerBloom} coins with up to 8 decimals")
@@ -319,15 +326,15 @@ internal static class NetworkFile
 /// <summary>The definition file as it is written.</summary>
 internal sealed record WrittenDefinition(
     string Name, uint GenesisTime, uint BlockTime, uint? MinBlockTimeMs, string[] Sealers, string[]? Members, int? Quorum,
-    ulong? FeeRate, decimal? Reward, WrittenAllocation[]? Allocations, uint? IdleTime, string? Symbol, WrittenChange[]? Changes,
-    IReadOnlyList<string>? Seeds);
+    ulong? FeeRate, bool? Claims, decimal? Reward, WrittenAllocation[]? Allocations, uint? IdleTime, string? Symbol,
+    WrittenChange[]? Changes, IReadOnlyList<string>? Seeds);
 
 /// <summary>An entry of <c>allocations</c> in the definition file.</summary>
 internal sealed record WrittenAllocation(string Address, decimal Amount);
 
 /// <summary>An entry of <c>changes</c> in the definition file.</summary>
 internal sealed record WrittenChange(
-    int Height, string[]? Sealers, int? Quorum, string? Parent, bool? Amendment, decimal? Reward, ulong? FeeRate);
+    int Height, string[]? Sealers, int? Quorum, string? Parent, bool? Amendment, decimal? Reward, ulong? FeeRate, bool? Claims);
 
 [JsonSerializable(typeof(WrittenDefinition))]
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull, WriteIndented = true)]

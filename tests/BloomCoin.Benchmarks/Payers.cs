@@ -5,12 +5,14 @@ using BloomCoin.Testing.Peers;
 
 namespace BloomCoin.Benchmarks;
 
-/// <summary>A thousand owners who pay each other. Each payment has one input, a payee and change.</summary>
+/// <summary>A thousand owners who pay each other. Each payment has one input, a mark, a payee and change.</summary>
 internal sealed class Payers : IDisposable
 {
     public const ulong Fee = 400;
 
     public static readonly int Count = Sizes.Peers(1000);
+
+    private static readonly bool HasMarks = Environment.GetEnvironmentVariable("BLOOM_BENCH_MARKS") != "no";
 
     private readonly PrivateKey[] _keys = [.. Enumerable.Range(0, Count).Select(_ => PrivateKey.Generate())];
 
@@ -26,6 +28,7 @@ internal sealed class Payers : IDisposable
         Network = ChainParameters.Sealed(new NetworkDefinition("bench", (uint)since.ToUnixTimeSeconds(), blockTime, [.. sealers.Select(key => key.Address)], [], [])
         {
             Quorum = quorum,
+            HasClaims = true,
             MinBlockTimeMs = minBlockTimeMs,
             Reward = Rewards.At(1),
             Allocations = [.. Enumerable.Repeat(new TransactionOutput(Constants.MaxAmount / 100, _keys[0].Address), 100)],
@@ -91,6 +94,10 @@ internal sealed class Payers : IDisposable
     /// <summary>Returns the next payments.</summary>
     public IEnumerable<Transaction> Pay(int count) => Enumerable.Range(0, count).Select(_ => Pay());
 
+    /// <summary>Returns a mark that looks as random as a wallet's; none with BLOOM_BENCH_MARKS=no, which shows what marks cost.</summary>
+    public static TransactionOutput[] MarkOf(OutPoint spent) =>
+        HasMarks ? [new(0, DoubleSha256.Of([.. spent.TxId.ToArray(), .. BitConverter.GetBytes(spent.Index)]))] : [];
+
     public void Dispose() => Array.ForEach(_keys, key => key.Dispose());
 
     private Transaction Pay(int owner, Hash256 to, ulong price) => Pay(_keys[owner], _coins[owner], to, price);
@@ -98,8 +105,9 @@ internal sealed class Payers : IDisposable
     private static Transaction Pay(PrivateKey key, Queue<(OutPoint Output, ulong Amount)> coins, Hash256 to, ulong price)
     {
         var (output, amount) = coins.Dequeue();
-        var payment = key.Sign(Transaction.Create([new(output, default)], [new(price, to), new(amount - price - Fee, key.Address)]));
-        coins.Enqueue((new(payment.Id, 1), amount - price - Fee));
+        TransactionOutput[] outputs = [.. MarkOf(output), new(price, to), new(amount - price - Fee, key.Address)];
+        var payment = key.Sign(Transaction.Create([new(output, default)], outputs));
+        coins.Enqueue((new(payment.Id, (uint)outputs.Length - 1), amount - price - Fee));
         return payment;
     }
 }

@@ -166,6 +166,12 @@ public sealed class PendingTransactionsTests : IDisposable
 
         public Task<AmendmentView> GetAmendments(CancellationToken cancellation) => throw new NotSupportedException();
 
+        public Task<FoundClaim[]> FindClaims(Hash256 payer, UInt128[] names, CancellationToken cancellation = default) =>
+            throw new NotSupportedException();
+
+        public Task<OrderFunds> GetOrderFunds(Hash256 payer, UInt128[] names, CancellationToken cancellation = default) =>
+            throw new NotSupportedException();
+
         public Task<AvailableFunds> GetAvailable(Hash256 address, CancellationToken cancellation = default) => throw new NotSupportedException();
 
         public Task<KnownOutput[]> FindOutputs(OutPoint[] outputs, CancellationToken cancellation = default) =>

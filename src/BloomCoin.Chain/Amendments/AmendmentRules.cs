@@ -58,6 +58,7 @@ public static class AmendmentRules
             Parent = proof.Block,
             Reward = change.Reward,
             FeeRate = change.FeeRate,
+            AddsClaims = change.AddsClaims,
             Proof = proof,
         };
         var amended = network with
@@ -68,8 +69,8 @@ public static class AmendmentRules
         if (network.Changes.FirstOrDefault(later => later.Height >= from) is not { } written) return amended;
         if (SealerList.At(network, from)!.Hash != SealerList.At(amended, from)!.Hash) return null;
 
-        // The file has the entry. Its later ones stand, but it cannot have another reward or fee rate than the sealers have approved.
-        entry = written with { Reward = change.Reward, FeeRate = change.FeeRate };
+        // The file has the entry. Its later ones stand, but it cannot have other values than the sealers have approved.
+        entry = written with { Reward = change.Reward, FeeRate = change.FeeRate, AddsClaims = change.AddsClaims };
         return amended with { Changes = [.. network.Changes.Select(own => own.Height == from ? entry : own)] };
     }
 

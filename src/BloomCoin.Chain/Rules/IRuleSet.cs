@@ -35,6 +35,9 @@ public interface IRuleSet
     /// <param name="fees">The fees of the block, in units.</param>
     UInt128 MostClaimed(int height, UInt128 fees) => Rewards.At(height) + fees;
 
+    /// <summary>Returns whether the block at a height must not repeat a claim (rule 6).</summary>
+    bool HasClaims(int height) => false;
+
     /// <summary>Checks the part of rule 7 that concerns the block alone: its certificate, its coinbase and its seal. Returns null if it holds.</summary>
     /// <param name="block">A block that obeys rules 1 to 3.</param>
     /// <param name="isValid">Verifies an Ed25519 signature.</param>

@@ -16,7 +16,7 @@ public sealed record RuleViolation(Fault Fault, string Detail)
     /// </summary>
     public bool CondemnsHash => IsOwnLimit || Fault is Fault.InvalidParent
         or Fault.MissingOutput or Fault.AlreadySpent or Fault.ImmatureCoinbase or Fault.Locked
-        or Fault.OutputsExceedInputs or Fault.ExcessiveReward or Fault.SealedTooSoon;
+        or Fault.OutputsExceedInputs or Fault.ExcessiveReward or Fault.AlreadyClaimed or Fault.SealedTooSoon;
 
     /// <summary>
     /// True for rules that the original program does not have (spec/networks 6). Its nodes accept and relay such blocks on mainnet, so the sender
@@ -147,6 +147,8 @@ public enum Fault
     BadSignature = 606,
     /// <summary>The coinbase takes more than the reward plus the fees.</summary>
     ExcessiveReward = 607,
+    /// <summary>An earlier transaction of this branch has the same payer and the same name in its mark.</summary>
+    AlreadyClaimed = 608,
 
     /// <summary>The certificate does not have exactly 7 rounds and 63 oscillators.</summary>
     CertificateShape = 701,

@@ -58,6 +58,8 @@ public sealed class SealedRules(NetworkDefinition network, Hash256 genesisHash) 
     public UInt128 MostClaimed(int height, UInt128 fees) =>
         Network.RewardAt(height) is { } reward ? UInt128.Min(reward + fees, Constants.MaxAmount) : Rewards.At(height) + fees;
 
+    public bool HasClaims(int height) => height >= Network.ClaimsFrom;
+
     public RuleViolation? CheckSeal(Block block, Func<BlockSeal, bool> isValid)
     {
         if (CheckCertificate(block.Certificate) is { } misshapen) return misshapen;

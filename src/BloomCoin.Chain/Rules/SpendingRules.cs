@@ -24,10 +24,13 @@ internal static class SpendingRules
     {
         coins.Expect(block.Transactions.Sum(transaction => transaction.Inputs.Count + transaction.Outputs.Count));
         UInt128 fees = 0;
+        var hasClaims = rules.HasClaims(height);
+        var find = coins.Find;
         for (var i = 1; i < block.Transactions.Count; i++)
         {
             var transaction = block.Transactions[i];
             if (Check(transaction, height, coins, claims, out var fee) is { } violation) return violation;
+            if (hasClaims && PayerClaim.Of(transaction, find) is { } claim && coins.IsClaimed(claim)) return Repeated(transaction, claim);
             coins.Apply(transaction, height);
             fees += fee;
         }
@@ -76,6 +79,10 @@ internal static class SpendingRules
         fee = checked((ulong)(paid - made));
         return null;
     }
+
+    /// <summary>Returns the violation of a transaction whose claim an earlier one has.</summary>
+    public static RuleViolation Repeated(Transaction transaction, PayerClaim claim) => RuleViolation.Of(Fault.AlreadyClaimed,
+        $"{transaction.Id} claims the name {Mark.ToText(claim.Name)}, which {claim.Payer} has claimed already");
 
     private static RuleViolation? CheckLockTime(Transaction transaction, int height) => transaction.LockTime <= (uint)height
         ? null

@@ -1,5 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Api;
+using BloomCoin.Chain;
 using BloomCoin.Keys;
 
 namespace BloomCoin.Client.Facts;
@@ -21,6 +22,20 @@ internal static class BalanceConversion
         {
             FeeRate = funds.FeeRate ?? Payment.DefaultFeeRate,
         };
+
+        public static AvailableFacts Of(string address, OrderFunds order) => AvailableFacts.Of(address, order.Funds) with
+        {
+            Claims = [.. order.Claims.Select(claim => ClaimFacts.Of(claim))],
+            MustSpend = order.MustSpend is { } coin ? new AvailableOutputFacts(coin.Output.ToString(), coin.Amount, coin.IsPending) : null,
+            MustWait = order.MustWait ? true : null,
+        };
+    }
+
+    extension(ClaimFacts)
+    {
+        public static ClaimFacts Of(FoundClaim claim) => new(
+            Mark.ToText(claim.Name), Mark.ToText(claim.Digest), claim.Txid.ToString(),
+            claim.Block is { } block ? BlockPlaceFacts.Of(block.Height, block.Header, block.Confirmations) : null, claim.Fee);
     }
 
     extension(UnspentFacts)

@@ -25,6 +25,7 @@ public static class NetworkConversion
             IdleTime = network.Definition?.IdleTime,
             MinBlockTimeMs = network.Definition?.MinBlockTimeMs,
             FeeRate = network.Definition?.FeeRate,
+            ClaimsFrom = network.Definition?.ClaimsFrom,
         };
     }
 

@@ -13,8 +13,7 @@ public interface ILedgerClient
     Task<Balance> GetBalance(Hash256 address, CancellationToken cancellation = default);
 
     /// <summary>
-    /// Returns a page of the unspent outputs of an address, ordered by txid and position. The last page has fewer than <paramref name="count"/>
-    /// outputs.
+    /// Returns a page of the unspent outputs of an address, largest first. The last page has fewer than <paramref name="count"/> outputs.
     /// </summary>
     /// <param name="address">An Ed25519 public key.</param>
     /// <param name="after">The last output of the previous page; null for the first page.</param>
@@ -27,6 +26,16 @@ public interface ILedgerClient
     /// which BloomCoin.Keys makes payments.
     /// </summary>
     Task<AvailableFunds> GetAvailable(Hash256 address, CancellationToken cancellation = default);
+
+    /// <summary>Returns the transactions, pending or on the best chain, whose marks claim some of these names for a payer.</summary>
+    /// <param name="payer">The owner of their first inputs.</param>
+    /// <param name="names">At most <see cref="Mark.MaxLookedUp"/> names.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    Task<FoundClaim[]> FindClaims(Hash256 payer, UInt128[] names, CancellationToken cancellation = default);
+
+    /// <summary>Returns the available funds together with those claims: all that a payer must know before it signs an order.</summary>
+    /// <inheritdoc cref="FindClaims" path="/param"/>
+    Task<OrderFunds> GetOrderFunds(Hash256 payer, UInt128[] names, CancellationToken cancellation = default);
 
     /// <summary>Returns the amounts and owners of those outputs that are on the best chain, spent or not.</summary>
     /// <param name="outputs">At most 1000 outputs.</param>
@@ -61,6 +70,8 @@ internal sealed class LedgerClient(IGrainFactory grains, NodeCalls calls) : ILed
 {
     private ILedgerGrain Ledger => field ??= grains.GetGrain<ILedgerGrain>(0);
 
+    private IClaimsGrain Claims => field ??= grains.GetGrain<IClaimsGrain>(0);
+
     public Task<Balance> GetBalance(Hash256 address, CancellationToken cancellation = default) => calls.Retry(() => Ledger.GetBalance(address), cancellation);
 
     public Task<Unspent[]> GetUnspent(Hash256 address, OutPoint? after, int count, CancellationToken cancellation = default) =>
@@ -68,6 +79,12 @@ internal sealed class LedgerClient(IGrainFactory grains, NodeCalls calls) : ILed
 
     public Task<AvailableFunds> GetAvailable(Hash256 address, CancellationToken cancellation = default) =>
         calls.Retry(() => Ledger.GetAvailable(address), cancellation);
+
+    public Task<FoundClaim[]> FindClaims(Hash256 payer, UInt128[] names, CancellationToken cancellation = default) =>
+        calls.Retry(() => Claims.FindClaims(payer, names), cancellation);
+
+    public Task<OrderFunds> GetOrderFunds(Hash256 payer, UInt128[] names, CancellationToken cancellation = default) =>
+        calls.Retry(() => Claims.GetOrderFunds(payer, names), cancellation);
 
     public Task<KnownOutput[]> FindOutputs(OutPoint[] outputs, CancellationToken cancellation = default) =>
         calls.Retry(() => Ledger.FindOutputs(outputs), cancellation);

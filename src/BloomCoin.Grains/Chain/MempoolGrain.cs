@@ -21,7 +21,8 @@ namespace BloomCoin.Grains.Chain;
 /// because the mempool decides itself whose turn it is.
 /// </remarks>
 [OnCompute, KeepAlive, Reentrant]
-internal sealed class MempoolGrain : Grain, IMempoolGrain, IMempoolFeed, IMempoolView, IMempoolHost, ILocalPool, IDisposable
+internal sealed class MempoolGrain
+    : Grain, IMempoolGrain, IMempoolFeed, IPendingClaims, IMempoolView, IMempoolHost, ILocalPool, IDisposable
 {
     /// <summary>The longest wait for work. It bounds the delay after a lost notification, and that of a deactivation.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
@@ -101,6 +102,8 @@ internal sealed class MempoolGrain : Grain, IMempoolGrain, IMempoolFeed, IMempoo
     public Task<Hash256[]> FindPaying(Hash256 address) => _mempool.FindPaying(address);
 
     public Task<PendingFunds> GetFunds(Hash256 address, OutPoint[] outputs) => _mempool.GetFunds(address, outputs);
+
+    public Task<FoundClaim[]> FindClaims(Hash256 payer, UInt128[] names) => _mempool.FindClaims(payer, names);
 
     public Task<byte[]> GetInventory(int count) => _mempool.GetInventory(count);
 

@@ -59,6 +59,7 @@ internal sealed class Branch(HeaderWindow window, SealerHistory sealers, ChainWo
         return await cores.Run(headers.Blocks.Sum(block => (long)block.Bytes.Length), async () =>
         {
             await outputs.Load(headers.Blocks.Select(block => block.Block));
+            await outputs.LoadClaims(headers.Blocks);
             var coins = outputs.Above(headers.Blocks);
             for (var i = 0; i < headers.Blocks.Count; i++)
             {

@@ -16,13 +16,15 @@ internal sealed class BranchCoins
     private readonly ICoinStore _store;
     private readonly int _forkHeight;
     private readonly Dictionary<OutPoint, CoinState> _loaded;
+    private readonly HashSet<PayerClaim> _claimed;
     private readonly BranchCoins? _below;
     private readonly CoinView _view;
 
     private BranchCoins(ICoinStore store, int forkHeight, Dictionary<OutPoint, CoinState> loaded, BranchCoins? below)
     {
         (_store, _forkHeight, _loaded, _below) = (store, forkHeight, loaded, below);
-        _view = below is null ? new CoinView(output => _loaded.GetValueOrDefault(output)) : below._view.Above();
+        _claimed = below?._claimed ?? [];
+        _view = below is null ? new CoinView(output => _loaded.GetValueOrDefault(output), _claimed.Contains) : below._view.Above();
     }
 
     /// <summary>Returns the outputs of the best chain at a height.</summary>
@@ -70,6 +72,28 @@ internal sealed class BranchCoins
         {
             if (coins[i] is { } coin) _loaded[wanted[i]] = AtFork(coin);
         }
+    }
+
+    /// <summary>Reads, in one query, which claims of the blocks exist at the fork. <see cref="Load"/> must have read the payers.</summary>
+    public async Task LoadClaims(IReadOnlyList<StoredBlock> blocks)
+    {
+        _claimed.Clear();
+        if (!blocks.Any(block => block.Transactions.Any(transaction => Mark.Of(transaction) is not null))) return;
+        var made = new Dictionary<Hash256, Transaction>();
+        var wanted = new List<PayerClaim>();
+        var find = Find;
+        foreach (var transaction in blocks.SelectMany(block => block.Transactions))
+        {
+            if (PayerClaim.Of(transaction, find) is { } claim) wanted.Add(claim);
+            made.TryAdd(transaction.Id, transaction);
+        }
+
+        var places = await _store.ReadClaims(wanted);
+        _claimed.UnionWith(wanted.Where((_, i) => places[i]?.Height <= _forkHeight));
+
+        CoinState Find(OutPoint output) => made.TryGetValue(output.TxId, out var maker) && output.Index < (uint)maker.Outputs.Count
+            ? CoinState.Unspent(default(Coin) with { Address = maker.Outputs[(int)output.Index].Address })
+            : _view.Find(output);
     }
 
     /// <summary>

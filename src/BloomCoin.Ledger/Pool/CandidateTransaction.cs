@@ -37,6 +37,9 @@ internal sealed class CandidateTransaction
     /// <summary>The fee in units; known once rule 6 was checked.</summary>
     public ulong Fee { get; set; }
 
+    /// <summary>The claim of its mark; known once its inputs were found valid.</summary>
+    public PayerClaim? Claim { get; set; }
+
     /// <summary>The signatures to verify.</summary>
     public List<SignatureClaim> Claims { get; } = [];
 
@@ -102,7 +105,7 @@ internal sealed class CandidateTransaction
     /// A peer relays only what it has accepted, so another node holds it. A client that was refused pays with other outputs, and if it sends this
     /// transaction to another node all the same, a peer relays it.
     /// </remarks>
-    public void Contest(TransactionPool pool) => IsNewRival = !IsLocal && pool.Contest(Transaction!);
+    public void Contest(TransactionPool pool) => IsNewRival = !IsLocal && pool.Contest(Transaction!, IsOrphan ? null : Claim);
 
     /// <summary>
     /// Closes the candidate as a transaction of the best chain. Replaces the earlier verdict that its inputs are spent, because it has spent them itself.

@@ -20,6 +20,9 @@ internal sealed partial class Mempool
     /// <summary>The transactions that blocks have removed from the pool, and that the store still has. After a crash, <see cref="Recovery"/> deletes them.</summary>
     private readonly Queue<Hash256> _decided = new();
 
+    /// <summary>The claims of new blocks' transactions that the pool did not hold. Only the store knows their payers.</summary>
+    private readonly List<ClaimRow> _foreignClaims = [];
+
     /// <summary>The changes of the tip that the pool has not followed yet, oldest first.</summary>
     private readonly ConcurrentQueue<TipChange> _changes = new();
 
@@ -107,6 +110,7 @@ internal sealed partial class Mempool
             else readsStore = true;
         }
 
+        await RemoveClaimants();
         var known = await _host.ReadTip();
         if (!readsStore && _fork is null && _poolTip is { } current && current.Hash == known.Hash) return current;
 
@@ -154,6 +158,7 @@ internal sealed partial class Mempool
     private async Task Rebuild(ChainTip tip)
     {
         _decided.Clear();   // a reorganisation can have made them valid again
+        _foreignClaims.Clear();
         (_pool, var returned, var storedAgain, var expired) = await _recovery.Run(tip.Height + 1, previous: _pool);
         if (expired > 0) _log.TransactionsExpired(expired);
         if (_pool.Count > 0) _log.MempoolRecovered(_pool.Count, tip.Height);
@@ -173,6 +178,7 @@ internal sealed partial class Mempool
         if (await _connected.Find(from, to, fork) is not { } blocks) return false;
 
         await foreach (var block in _connected.Read(blocks)) Confirm(block);
+        await RemoveClaimants();
         if (fork is not null) _rebroadcast.AnnounceReturned(_pool, await _reorganisation.Run(_pool, to.Height + 1));
         if (to.Height < from.Height) await Remove([.. _pool.BestFirst.Where(held => held.ValidFrom > to.Height + 1)]);
         return true;
@@ -209,6 +215,29 @@ internal sealed partial class Mempool
 
         foreach (var lost in transaction.Inputs.SelectMany(input => _admission.RemoveSpender(_pool, input.Spends)))
             _decided.Enqueue(lost.Id);
+        if (Mark.Of(transaction) is { } mark) _foreignClaims.Add(new ClaimRow(mark.Name, transaction.Inputs[0].Spends, default));
+    }
+
+    /// <summary>Removes the transactions whose claims the new blocks have given to others.</summary>
+    private async Task RemoveClaimants()
+    {
+        if (_foreignClaims.Count == 0) return;
+        var isDeleting = _decided.Count > 0;
+        try
+        {
+            foreach (var lost in await _admission.RemoveClaimants(_pool, _foreignClaims)) _decided.Enqueue(lost.Id);
+        }
+        catch
+        {
+            _poolTip = null;
+            throw;
+        }
+        finally
+        {
+            _foreignClaims.Clear();
+        }
+
+        if (!isDeleting && _decided.Count > 0) _ = InBackground(DeleteDecided);
     }
 
     /// <summary>Deletes the next decided transactions from the store, and waits for another turn if some are left.</summary>

@@ -197,6 +197,17 @@ internal sealed partial class Mempool : IDisposable
         return new PendingFunds(_poolTip?.Hash, spent, [.. available.Select(one => new AvailableOutput(one.Output, one.Amount, IsPending: true))], waiting);
     }
 
+    /// <summary>Returns the pending transactions that claim these names for a payer.</summary>
+    public async Task<FoundClaim[]> FindClaims(Hash256 payer, UInt128[] names)
+    {
+        await _loaded.Task;
+        return
+        [
+            .. names.Select(name => _pool.FindClaimant(new PayerClaim(payer, name))).OfType<PooledTransaction>().Select(held =>
+                new FoundClaim(held.Claim!.Name, Mark.Of(held.Transaction)!.Value.Digest, held.Id) { Fee = held.Fee }),
+        ];
+    }
+
     public async Task<Hash256[]> FindPaying(Hash256 address)
     {
         await _loaded.Task;

@@ -6,6 +6,9 @@ namespace BloomCoin.Ledger.Pool;
 /// <summary>The mempool's bounds on memory, time and dependencies.</summary>
 internal sealed record MempoolLimits
 {
+    /// <summary>How long a transaction must have been pending before one with the same claim and a higher fee can replace it.</summary>
+    public static readonly TimeSpan ReplaceAfter = TimeSpan.FromMinutes(1);
+
     /// <summary>The largest transaction that is relayed, in bytes: a TX message carries no more (spec/wire-protocol 2).</summary>
     public const int MaxTransactionLength = Constants.MaxTransactionLength;
 

@@ -11,6 +11,7 @@ namespace BloomCoin.Ledger.Pool;
 /// <item>Finds the outputs that the batch spends (<see cref="BatchCoins"/>).</item>
 /// <item>Checks rule 6 for each transaction alone. Double spends within the batch are not refused yet, because the other transaction may be a forged
 /// copy with the same txid, or have an invalid signature. A transaction whose inputs are spent may itself be in a block; it is then confirmed.</item>
+/// <item>Refuses those whose claim is on the chain, also on a network whose blocks may repeat one.</item>
 /// <item>Checks the policy of the network for new transactions: their fee, and that they spend no output of amount 0.</item>
 /// <item>Refuses the descendants of refused transactions before their signatures are verified.</item>
 /// <item>Verifies signatures (<see cref="ISignatureChecks"/>), up to the first invalid one of each transaction.</item>
@@ -42,6 +43,7 @@ internal sealed class PoolAdmission(
         var coins = await BatchCoins.Find(open, pool, store, nextHeight);
         var view = new CoinView(coins.Find);
         foreach (var candidate in open) CheckSpending(candidate, view, nextHeight);
+        await CheckClaims(open, coins);
         foreach (var candidate in open.Where(one => one.IsOpen && one.IsNew)) CheckInputs(candidate, coins);
         var atFormerRate = await CheckFees(open, nextHeight);
         RefuseDescendants(open, coins);
@@ -57,10 +59,25 @@ internal sealed class PoolAdmission(
     }
 
     /// <summary>Removes and returns the transaction that needs an output which a block has spent or undone, and its descendants.</summary>
-    public IReadOnlyCollection<PooledTransaction> RemoveSpender(TransactionPool pool, OutPoint output)
+    public IReadOnlyCollection<PooledTransaction> RemoveSpender(TransactionPool pool, OutPoint output) =>
+        pool.FindSpender(output) is { } spender ? Displace(_lost.Add(pool.Remove(spender.Id), output)) : [];
+
+    /// <summary>Removes and returns the transactions with the claims of other transactions in blocks, and their descendants.</summary>
+    public async Task<IReadOnlyCollection<PooledTransaction>> RemoveClaimants(TransactionPool pool, IReadOnlyList<ClaimRow> confirmed)
     {
-        if (pool.FindSpender(output) is not { } spender) return [];
-        var removed = _lost.Add(pool.Remove(spender.Id), output);
+        var inputs = await store.ReadCoins([.. confirmed.Select(claim => claim.FirstInput)]);
+        var removed = new List<PooledTransaction>();
+        foreach (var (claim, input) in confirmed.Zip(inputs))
+        {
+            if (input is { Coin.Address: var payer } && pool.FindClaimant(new PayerClaim(payer, claim.Name)) is { } rival)
+                removed.AddRange(pool.Remove(rival.Id));
+        }
+
+        return Displace(removed);
+    }
+
+    private IReadOnlyCollection<PooledTransaction> Displace(IReadOnlyCollection<PooledTransaction> removed)
+    {
         foreach (var one in removed) displaced.Add(new KeptTransaction(0, one.Id, one.Received, one.IsLocal, one.Transaction.Bytes));
         return removed;
     }
@@ -71,7 +88,8 @@ internal sealed class PoolAdmission(
         var (id, outcome) = (candidate.Transaction!.Id, candidate.Verdict!.Outcome);
         if (outcome is SubmitOutcome.Accepted or SubmitOutcome.AlreadyHeld) displaced.Release(id);
         else if (outcome == SubmitOutcome.Confirmed) displaced.Drop(id);
-        else if (!candidate.IsNew && (outcome == SubmitOutcome.Conflict || candidate.Fault is Fault.AlreadySpent or Fault.MissingOutput))
+        else if (!candidate.IsNew
+            && (outcome == SubmitOutcome.Conflict || candidate.Fault is Fault.AlreadySpent or Fault.MissingOutput or Fault.AlreadyClaimed))
             displaced.Add(candidate.ToKept());
     }
 
@@ -84,6 +102,25 @@ internal sealed class PoolAdmission(
         var violation = SpendingRules.Check(candidate.Transaction!, nextHeight, view, candidate.Claims, out var fee);
         if (violation is null) candidate.Fee = fee;
         else candidate.Refuse(violation);
+    }
+
+    /// <summary>Refuses the candidates whose claim a block has. That block can be newer than their inputs, and contain them.</summary>
+    private async Task CheckClaims(List<CandidateTransaction> candidates, BatchCoins coins)
+    {
+        var find = coins.Find;
+        foreach (var candidate in candidates.Where(one => one.IsOpen)) candidate.Claim = PayerClaim.Of(candidate.Transaction!, find);
+        var marked = candidates.FindAll(one => one.Claim is not null);
+        if (marked.Count == 0) return;
+        var places = await store.ReadClaims(marked.ConvertAll(one => one.Claim!));
+        var late = marked.Zip(places).Where(one => one.Second is not null).ToList();
+        if (late.Count == 0) return;
+        var own = await store.ReadCoins(late.ConvertAll(one => new OutPoint(one.First.Transaction!.Id, 0)));
+        foreach (var (index, (candidate, place)) in late.Index())
+        {
+            candidate.Refuse(SpendingRules.Repeated(candidate.Transaction!, candidate.Claim!));
+            if (own[index] is { Coin.Height: var height }) candidate.Confirm(height);
+            else candidate.Lose(place!.Value.Height);
+        }
     }
 
     /// <summary>
@@ -221,8 +258,18 @@ internal sealed class PoolAdmission(
     private static bool TryAdd(CandidateTransaction candidate, TransactionPool pool, BatchCoins coins, List<PooledTransaction> evicted)
     {
         if (!candidate.IsOpen) return false;
+
+        // An earlier transaction of the batch can have evicted or replaced a parent.
+        if (evicted.Count > 0 && coins.FindUnusable(candidate.Transaction!) is { } lost)
+        {
+            candidate.Refuse(new RuleViolation(
+                Fault.MissingOutput, $"{candidate.Transaction!.Id} spends output {lost.Index} of {lost.TxId}, which was evicted"));
+            return false;
+        }
+
         var entry = new PooledTransaction(candidate.Transaction!, candidate.Fee, candidate.Received, candidate.IsLocal)
         {
+            Claim = candidate.Claim,
             IsContested = candidate.IsContested,
             ValidFrom = coins.FindLowestHeight(candidate.Transaction!),
         };

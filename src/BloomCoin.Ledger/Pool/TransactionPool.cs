@@ -12,6 +12,7 @@ namespace BloomCoin.Ledger.Pool;
 /// <remarks>
 /// The pool does not check the rules of the chain; its caller has checked rule 6. It refuses a transaction that conflicts with one it holds (the
 /// first one seen stays), that pays too little while the pool is full, or that would make a chain of unconfirmed transactions too long.
+/// Two transactions with the same claim conflict on every network, so the pool needs no new judgement when a network adopts that rule.
 /// </remarks>
 internal sealed class TransactionPool(long maxBytes)
 {
@@ -24,6 +25,7 @@ internal sealed class TransactionPool(long maxBytes)
     private readonly Dictionary<Hash256, PooledTransaction> _entries = [];
     private readonly PendingOutputs _outputs = new();
     private readonly Dictionary<OutPoint, PooledTransaction> _spenders = [];
+    private readonly Dictionary<PayerClaim, PooledTransaction> _claimants = [];
     private readonly SortedSet<PooledTransaction> _byFeeRate = new(FeeRateOrder.BestFirst);
 
     /// <summary>The <see cref="PooledTransaction.Arrival"/> of the last transaction that was added.</summary>
@@ -55,6 +57,9 @@ internal sealed class TransactionPool(long maxBytes)
     /// <summary>Returns the transaction of the pool that spends an output; null if there is none.</summary>
     public PooledTransaction? FindSpender(OutPoint output) => _spenders.GetValueOrDefault(output);
 
+    /// <summary>Returns the transaction of the pool that has a claim; null if there is none.</summary>
+    public PooledTransaction? FindClaimant(PayerClaim? claim) => claim is null ? null : _claimants.GetValueOrDefault(claim);
+
     /// <summary>
     /// Finds the output of a transaction in the pool, as a transaction in the next block would. Ignores whether another one in the pool spends it.
     /// </summary>
@@ -71,11 +76,12 @@ internal sealed class TransactionPool(long maxBytes)
 
     /// <summary>
     /// Marks the transactions that spend the same outputs as a rival whose signatures for these outputs are valid. Returns false if all of them were marked
-    /// already.
+    /// already. Also marks the one with the rival's <paramref name="claim"/>, which needs a valid signature of the first input.
     /// </summary>
-    public bool Contest(Transaction rival)
+    public bool Contest(Transaction rival, PayerClaim? claim = null)
     {
         var isNews = false;
+        if (FindClaimant(claim) is { IsContested: false } claimant) claimant.IsContested = isNews = true;
         foreach (var input in rival.Inputs)
         {
             if (FindSpender(input.Spends) is not { IsContested: false } held) continue;
@@ -119,7 +125,8 @@ internal sealed class TransactionPool(long maxBytes)
     public bool TryAdd(
         PooledTransaction entry, bool isNew, ICollection<PooledTransaction> evicted, [NotNullWhen(false)] out PoolRefusal? refusal)
     {
-        refusal = Contains(entry.Id) ? new(SubmitOutcome.AlreadyHeld, "") : FindConflict(entry);
+        var replaced = isNew ? FindReplaced(entry) : null;
+        refusal = Contains(entry.Id) ? new(SubmitOutcome.AlreadyHeld, "") : FindConflict(entry, replaced);
         if (refusal is not null) return false;
 
         // Linked first, because the limits count links. A refusal removes the links again.
@@ -133,19 +140,26 @@ internal sealed class TransactionPool(long maxBytes)
             return false;
         }
 
-        _entries.Add(entry.Id, entry);
-        foreach (var input in entry.Transaction.Inputs) _spenders.Add(input.Spends, entry);
-        _byFeeRate.Add(entry);
-        _outputs.Add(entry);
-        Bytes += entry.Cost;
-        Length += entry.Length;
-        if (entry.IsLocal) LocalLength += entry.Length;
+        if (replaced is not null)
+        {
+            victims.UnionWith(replaced);
+            entry.IsContested = true;   // other nodes may still hold the earlier one
+        }
+
         foreach (var victim in victims)
         {
             Remove(victim);
             evicted.Add(victim);
         }
 
+        _entries.Add(entry.Id, entry);
+        if (entry.Claim is { } claim) _claimants.Add(claim, entry);
+        foreach (var input in entry.Transaction.Inputs) _spenders.Add(input.Spends, entry);
+        _byFeeRate.Add(entry);
+        _outputs.Add(entry);
+        Bytes += entry.Cost;
+        Length += entry.Length;
+        if (entry.IsLocal) LocalLength += entry.Length;
         return true;
     }
 
@@ -173,19 +187,33 @@ internal sealed class TransactionPool(long maxBytes)
     /// <summary>Returns the transactions in the pool that depend on an entry, directly or indirectly.</summary>
     public static HashSet<PooledTransaction> DescendantsOf(PooledTransaction entry) => Reach(entry, at => at.Children, int.MaxValue);
 
-    private PoolRefusal? FindConflict(PooledTransaction entry)
+    /// <summary>
+    /// Returns the transaction with the same claim and its descendants, if an entry replaces them (spec/chain 4.4); otherwise null.
+    /// </summary>
+    private HashSet<PooledTransaction>? FindReplaced(PooledTransaction entry)
+    {
+        if (FindClaimant(entry.Claim) is not { } held || entry.Received - held.Received < MempoolLimits.ReplaceAfter) return null;
+        var replaced = DescendantsOf(held);
+        replaced.Add(held);
+        var dependsOnThem = entry.Transaction.Inputs.Any(input => Find(input.Spends.TxId) is { } parent && replaced.Contains(parent));
+        return !dependsOnThem && entry.Fee > replaced.Aggregate((UInt128)held.Fee, (sum, one) => sum + one.Fee) ? replaced : null;
+    }
+
+    private PoolRefusal? FindConflict(PooledTransaction entry, HashSet<PooledTransaction>? replaced)
     {
         for (var i = 0; i < entry.Transaction.Inputs.Count; i++)
         {
             var output = entry.Transaction.Inputs[i].Spends;
-            if (_spenders.TryGetValue(output, out var other))
+            if (_spenders.TryGetValue(output, out var other) && replaced?.Contains(other) != true)
             {
                 return PoolRefusal.Of(SubmitOutcome.Conflict,
                     $"input {i} spends output {output.Index} of {output.TxId}, which {other.Id} spends");
             }
         }
 
-        return null;
+        return replaced is null && FindClaimant(entry.Claim) is { } first
+            ? PoolRefusal.Of(SubmitOutcome.Conflict, $"it claims the name {Mark.ToText(entry.Claim!.Name)}, which {first.Id} claims")
+            : null;
     }
 
     /// <summary>
@@ -226,6 +254,7 @@ internal sealed class TransactionPool(long maxBytes)
     {
         Unlink(entry);
         _entries.Remove(entry.Id);
+        if (entry.Claim is { } claim) _claimants.Remove(claim);
         foreach (var input in entry.Transaction.Inputs) _spenders.Remove(input.Spends);
         _byFeeRate.Remove(entry);
         _outputs.Remove(entry);
@@ -347,7 +376,13 @@ internal sealed class PooledTransaction(Transaction transaction, ulong fee, Date
     /// <summary>The memory of an output beside its serialized bytes: the parsed form has the same size, and its place in the index by owner has 72 bytes.</summary>
     private const int OutputCost = TransactionOutput.Length + 72;
 
+    /// <summary>The memory of a claim, with its place in the index of claims.</summary>
+    private const int ClaimCost = 128;
+
     public Transaction Transaction => transaction;
+
+    /// <summary>Its claim; null if it has no mark.</summary>
+    public PayerClaim? Claim { get; init; }
 
     public Hash256 Id => transaction.Id;
 
@@ -360,7 +395,7 @@ internal sealed class PooledTransaction(Transaction transaction, ulong fee, Date
     public bool IsRelayed => Length <= MempoolLimits.MaxTransactionLength;
 
     /// <summary>The memory that the entry takes, in bytes.</summary>
-    public long Cost { get; } = transaction.Bytes.Length + EntryCost
+    public long Cost { get; } = transaction.Bytes.Length + EntryCost + (Mark.Of(transaction) is null ? 0 : ClaimCost)
         + ((long)transaction.Inputs.Count * InputCost) + ((long)transaction.Outputs.Count * OutputCost);
 
     public DateTimeOffset Received => received;

@@ -173,6 +173,7 @@ public sealed class RestoreCheck
         if (census.Tip != new ChainTip(progress.Hash, progress.Height, stored?.Work ?? default)) return "its tip is not its last block";
         if (census.HasStrayRows) return "it has rows for heights outside its chain";
         if (census.Outputs != progress.Outputs) return $"no block creates {census.Outputs - progress.Outputs} of its outputs";
+        if (census.SpareClaims > 0) return $"no block has {census.SpareClaims} of its claims";
         var unfounded = census.Spent - progress.Spent;
         return unfounded == 0 ? null : $"no block spends {unfounded} of the outputs that it calls spent";
     }

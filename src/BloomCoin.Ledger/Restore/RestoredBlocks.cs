@@ -68,6 +68,8 @@ internal sealed class RestoredBlocks(ChainStorage storage, ChainParameters param
         if ((run.Fault ?? await _votes.CheckQuorums(blocks, cancellation)) is { } fault) return progress with { Fault = fault };
         if (await storage.Audit.CompareHistory(blocks, cancellation) is { } wrong)
             return progress with { Fault = $"the history or a balance at height {wrong} does not follow from the blocks" };
+        if (await storage.Audit.CompareClaims(blocks, cancellation) is { } unclaimed)
+            return progress with { Fault = $"a claim of block {unclaimed} is missing" };
 
         var (coins, last) = (CoinChanges.Of(blocks), blocks[^1]);
         return new AuditProgress(last.Height, last.Hash, progress.Outputs + coins.Made.Count, progress.Spent + CountSpent(coins), null)

@@ -38,6 +38,11 @@ internal abstract partial class ChainStore : IAuditStore
         FROM history WHERE height >= @first AND height <= @last
         """;
 
+    private const string SelectClaimRow = """
+        SELECT 1 FROM claim
+        WHERE name = @name AND owner_id = (SELECT id FROM owner WHERE address = @address) AND height = @height AND position = @place
+        """;
+
     protected abstract SqlDialect Dialect { get; }
 
     protected abstract RestoredRows RestoredRows { get; }
@@ -119,13 +124,32 @@ internal abstract partial class ChainStore : IAuditStore
         return derived.Min(missing => (int?)missing.Place.Height);
     }, cancellation);
 
+    public async Task<int?> CompareClaims(IReadOnlyList<StoredBlock> blocks, CancellationToken cancellation)
+    {
+        var rows = ClaimRow.Of(blocks);
+        if (rows.Count == 0) return null;
+        var inputs = await ReadCoins(rows.ConvertAll(row => row.FirstInput), cancellation);
+        var claims = rows.Zip(inputs, (row, input) => new PayerClaim(input?.Coin.Address ?? default, row.Name)).ToList();
+        foreach (var (row, claim, first) in rows.Zip(claims, await ReadClaims(claims, cancellation)))
+        {
+            if (first != row.Place && !await Read(db => HasClaim(db, claim, row.Place), cancellation)) return row.Place.Height;
+        }
+
+        return null;
+
+        static Task<bool> HasClaim(StoreSession db, PayerClaim claim, TransactionPlace place) => db.First(
+            SelectClaimRow, _ => true, ("@name", Mark.ToBytes(claim.Name)),
+            ("@address", claim.Payer.ToArray()), ("@height", place.Height), ("@place", place.Position));
+    }
+
     public Task<Census> TakeCensus(CancellationToken cancellation) => ReadSnapshot(async db => (await (await Unhurried(db)).First(
         $"""
         SELECT t.hash, t.height, t.work, o.made, o.spent,
-            EXISTS (SELECT 1 FROM history WHERE height < 0) OR EXISTS (SELECT 1 FROM history WHERE height > t.height)
+            EXISTS (SELECT 1 FROM history WHERE height < 0) OR EXISTS (SELECT 1 FROM history WHERE height > t.height),
+            (SELECT count(*) FROM claim) - ({RestoredRows.CountMarks})
         FROM tip t, (SELECT count(*) AS made, count(spent_height) AS spent FROM {RestoredRows.OutputTable}) o
         """,
-        row => new Census(TipOf(row), row.GetInt64(3), row.GetInt64(4), row.GetBoolean(5))))!, cancellation);
+        row => new Census(TipOf(row), row.GetInt64(3), row.GetInt64(4), row.GetBoolean(5), row.GetInt64(6))))!, cancellation);
 
     /// <summary>Returns the rows that stored blocks add to the history before them.</summary>
     protected abstract Task<List<HistoryRow>> DeriveHistory(StoreSession db, HistoryChanges changes);

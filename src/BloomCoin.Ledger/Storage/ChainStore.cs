@@ -102,8 +102,12 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore, IDatabaseS
 
     /// <summary>
     /// Declares the history complete up to the new tip, if it was complete up to the old one. The new blocks are then added in the same transaction.
+    /// Does the same for the claims.
     /// </summary>
-    protected const string MoveIndexed = "UPDATE tip SET indexed = @hash WHERE indexed IS NOT DISTINCT FROM @expected";
+    protected const string MoveIndexed = """
+        UPDATE tip SET indexed = @hash, claimed = CASE WHEN claimed IS NOT DISTINCT FROM @expected THEN @hash ELSE claimed END
+        WHERE indexed IS NOT DISTINCT FROM @expected
+        """;
 
     /// <summary>Sum and number of all unspent outputs after the block at a height. Returns no row if there were none yet.</summary>
     protected const string SelectSupplyAt = """
@@ -261,8 +265,14 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore, IDatabaseS
             return (await db.First(SumSupply, row => SupplyOf(row, tip)))!;
         }, cancellation);
 
-    public abstract Task<IReadOnlyList<Unspent>> ReadUnspent(
-        Hash256 address, OutPoint? after, int count, CancellationToken cancellation = default);
+    public async Task<IReadOnlyList<Unspent>> ReadUnspent(
+        Hash256 address, OutPoint? after, int count, CancellationToken cancellation = default)
+    {
+        var last = after is { } output && await ReadCoins([output], cancellation) is [{ Coin: var coin }]
+            ? new Unspent(output, coin.Amount, coin.Height, coin.IsCoinbase)
+            : null;
+        return await ReadLargest(address, last, count, cancellation);
+    }
 
     public abstract Task<IReadOnlyList<Unspent>> ReadLargest(
         Hash256 address, Unspent? after, int count, CancellationToken cancellation = default);
@@ -276,11 +286,13 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore, IDatabaseS
 
     public async Task<bool> ExtendHistory(CancellationToken cancellation = default)
     {
-        if ((await Read(ReachOf, cancellation)).IsComplete) return true;
+        if (await Read(async db => (await ReachOf(db)).IsComplete && await db.First(HasAllClaims, row => row.GetBoolean(0)), cancellation))
+            return true;
         var isComplete = false;
         await WriteBlocks(async db =>
         {
-            isComplete = await Extend(db);
+            var hasClaims = await ExtendClaims(db);
+            isComplete = await Extend(db) && hasClaims;
             return true;
         }, cancellation);
         return isComplete;
@@ -367,7 +379,7 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore, IDatabaseS
 
     /// <summary>
     /// Restores the outputs as they were at the fork, replaces the best chain's blocks above it, and applies the new blocks' outputs.
-    /// Updates the history by up to <see cref="Chunk"/> blocks; <see cref="ExtendHistory"/> adds the rest. Returns the fork's height.
+    /// Updates the claims and the history by up to <see cref="Chunk"/> blocks; <see cref="ExtendHistory"/> adds the rest. Returns the fork's height.
     /// </summary>
     private async Task<int> Replace(StoreSession db, ChainTip tip)
     {
@@ -378,6 +390,7 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore, IDatabaseS
         await db.Execute(CutBest, ("@height", tip.Height));
         await db.Execute(CrossOffBest, ("@height", fork));
         await WriteCoinsFrom(db, fork + 1);
+        await ExtendClaims(db);
         await Extend(db);
         return fork;
     }

@@ -39,6 +39,9 @@ internal interface IAuditStore
     /// <summary>Derives the history of consecutive blocks, and returns a height at which the stored one differs; else null.</summary>
     Task<int?> CompareHistory(IReadOnlyList<StoredBlock> blocks, CancellationToken cancellation);
 
+    /// <summary>Returns the height of the first of these blocks of which the store lacks a claim; null if it has all.</summary>
+    Task<int?> CompareClaims(IReadOnlyList<StoredBlock> blocks, CancellationToken cancellation);
+
     /// <summary>Counts all outputs. It reads every one.</summary>
     Task<Census> TakeCensus(CancellationToken cancellation);
 }
@@ -86,4 +89,5 @@ internal sealed record ChainRow(int Place, int Height, Hash256 Hash, ChainWork W
 /// <param name="Outputs">The number of all outputs.</param>
 /// <param name="Spent">The number of those that are marked as spent.</param>
 /// <param name="HasStrayRows">Whether the history has a height that is not in the chain.</param>
-internal sealed record Census(ChainTip Tip, long Outputs, long Spent, bool HasStrayRows);
+/// <param name="SpareClaims">How many more claims there are than marks.</param>
+internal sealed record Census(ChainTip Tip, long Outputs, long Spent, bool HasStrayRows, long SpareClaims);

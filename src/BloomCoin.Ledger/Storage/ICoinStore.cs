@@ -16,6 +16,18 @@ public interface ICoinStore
     /// <summary>Finds a transaction of the best chain, without parsing the others in its block; null if there is none.</summary>
     Task<StoredTransaction?> FindTransaction(Hash256 txid, CancellationToken cancellation = default);
 
+    /// <summary>Returns for each claim the place of the first transaction of the best chain that has it; null if there is none.</summary>
+    Task<IReadOnlyList<TransactionPlace?>> ReadClaims(IReadOnlyList<PayerClaim> claims, CancellationToken cancellation = default);
+
+    /// <summary>Returns the transactions that <see cref="ReadClaims"/> finds, in any order.</summary>
+    Task<IReadOnlyList<StoredClaim>> FindClaimants(IReadOnlyList<PayerClaim> claims, CancellationToken cancellation = default);
+
+    /// <summary>
+    /// Returns the oldest output with an amount that an address had at a final height (spec/chain 4.5). Reads all its unspent outputs.
+    /// Null if it had none, or if it may have spent any since.
+    /// </summary>
+    Task<Unspent?> FindOldest(Hash256 address, int final, CancellationToken cancellation = default);
+
     /// <summary>
     /// Returns the balance of an address. Reads its last row in the history, however many outputs it has; only while <see cref="ExtendHistory"/> has
     /// work to do, it may have to read all of them.
@@ -23,8 +35,8 @@ public interface ICoinStore
     Task<AddressBalance> ReadBalance(Hash256 address, CancellationToken cancellation = default);
 
     /// <summary>
-    /// Reads one page of an address's unspent outputs, ordered by txid and position. <paramref name="after"/> is the last one of the
-    /// previous page; null for the first page.
+    /// Reads one page like <see cref="ReadLargest"/>, for a caller that does not know the amount of <paramref name="after"/>. Returns the
+    /// first page if that output is no longer on the best chain.
     /// </summary>
     Task<IReadOnlyList<Unspent>> ReadUnspent(Hash256 address, OutPoint? after, int count, CancellationToken cancellation = default);
 
@@ -49,6 +61,7 @@ public interface ICoinStore
     /// <summary>
     /// Adds the next blocks to the history of addresses, or the balances to its next rows, in one short transaction. Needed for a chain that was stored
     /// before schema version 8, and after a program that does not know this schema has written blocks. Otherwise every write keeps the history complete.
+    /// Completes the claims in the same way.
     /// </summary>
     /// <returns>Whether the history is complete now.</returns>
     Task<bool> ExtendHistory(CancellationToken cancellation = default);
@@ -67,6 +80,9 @@ public readonly record struct StoredCoin(Coin Coin, int? SpentHeight);
 /// <param name="Height">The height of its block.</param>
 /// <param name="Header">The 92 bytes of that block's header.</param>
 public sealed record StoredTransaction(byte[]? Bytes, int Height, byte[] Header);
+
+/// <summary>A marked transaction of the best chain, with the height and the hash of its block.</summary>
+public sealed record StoredClaim(Mark Mark, Hash256 Txid, int Height, Hash256 Block);
 
 /// <summary>The balance of an address at a tip, in units.</summary>
 /// <param name="Tip">The tip; null while the store is empty.</param>

@@ -15,6 +15,14 @@ internal sealed class LedgerStatements(string isOwned = "address = @address", st
         FROM coin WHERE {isOwned} AND spent_height IS NULL
         """;
 
+    /// <summary>For <see cref="ICoinStore.FindOldest"/>. Only a complete history shows that the address has not paid.</summary>
+    public string SelectOldest { get; } = $"""
+        {preface}SELECT txid, position, amount, height, is_coinbase FROM coin
+        WHERE {isOwned} AND spent_height IS NULL AND amount > 0 AND height <= @final AND (SELECT indexed = hash FROM tip)
+            AND NOT EXISTS (SELECT 1 FROM history WHERE {isOwned} AND height > @final AND sent > 0)
+        ORDER BY height, txid, position LIMIT 1
+        """;
+
     /// <summary>The header, body and height of the block with a transaction, and its position there if the history has it.</summary>
     public required string SelectHolder { get; init => field = WithPreface(value); }
 

@@ -7,12 +7,6 @@ namespace BloomCoin.Ledger.Storage;
 // The frequent questions of clients, which share a round trip under load.
 internal sealed partial class PostgreSqlChainStore
 {
-    public override Task<IReadOnlyList<Unspent>> ReadUnspent(
-        Hash256 address, OutPoint? after, int count, CancellationToken cancellation = default) => Read(
-        db => db.All(PostgreSqlLayout.SelectUnspent, StoredRows.UnspentOf,
-            ("@address", address.ToArray()), ("@txid", after?.TxId.ToArray() ?? []), ("@position", after?.Index ?? -1L), ("@count", count)),
-        cancellation);
-
     public override Task<IReadOnlyList<Unspent>> ReadLargest(
         Hash256 address, Unspent? after, int count, CancellationToken cancellation = default) => ReadRows(
         new(PostgreSqlLayout.SelectLargest,

@@ -146,10 +146,6 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
     public override Task<IReadOnlyList<StoredCoin?>> ReadCoins(IReadOnlyList<OutPoint> outputs, CancellationToken cancellation = default) =>
         Read(db => Task.FromResult(SqliteQueries.ReadCoins(db, outputs)), cancellation);
 
-    public override Task<IReadOnlyList<Unspent>> ReadUnspent(
-        Hash256 address, OutPoint? after, int count, CancellationToken cancellation = default) =>
-        Read(db => Task.FromResult(SqliteQueries.ReadUnspent(db, address, after, count)), cancellation);
-
     public override Task<IReadOnlyList<Unspent>> ReadLargest(
         Hash256 address, Unspent? after, int count, CancellationToken cancellation = default) =>
         Read(db => Task.FromResult(SqliteQueries.ReadLargest(db, address, after, count)), cancellation);
@@ -206,8 +202,9 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
                 if (isNew) body.With(id).With(PackedBodies.Pack(stored.Block, ledger.FirstOutputOf)).Run();
             }
 
-            if (await db.Execute(MoveIndexed, ("@hash", last.Hash.ToArray()), ("@expected", expected?.Hash.ToArray())) == 1)
-                ledger.Write(HistoryChanges.Of(blocks), await SupplyAt(db, blocks[0].Height - 1));
+            if (await db.Execute(MoveIndexed, ("@hash", last.Hash.ToArray()), ("@expected", expected?.Hash.ToArray())) != 1) return true;
+            ledger.Write(HistoryChanges.Of(blocks), await SupplyAt(db, blocks[0].Height - 1));
+            SqliteClaims.Write(db, ClaimRow.Of(blocks), last.Hash);
             return true;
         }, cancellation);
     }
@@ -290,6 +287,21 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
     {
         using var ledger = new SqliteLedger(db);
         ledger.Write(changes);
+        return Task.CompletedTask;
+    }
+
+    protected override Task<IReadOnlyList<TransactionPlace?>?> FindClaims(StoreSession db, IReadOnlyList<PayerClaim> claims) =>
+        Task.FromResult(SqliteClaims.Find(db, claims));
+
+    protected override Task WriteClaims(StoreSession db, IReadOnlyList<ClaimRow> claims, Hash256 last)
+    {
+        SqliteClaims.Write(db, claims, last);
+        return Task.CompletedTask;
+    }
+
+    protected override Task DeleteClaims(StoreSession db, byte[][] names, int height)
+    {
+        SqliteClaims.Delete(db, names, height);
         return Task.CompletedTask;
     }
 

@@ -12,7 +12,7 @@ internal sealed class SqliteLedger(StoreSession db) : IDisposable
     internal const string SelectFirst = "SELECT id FROM output WHERE txid IS NOT NULL AND substr(txid, 1, 6) = substr(@txid, 1, 6) AND +txid = @txid";
 
     /// <summary>If the transaction has fewer outputs, the id is that of another one's output, at a lower position.</summary>
-    private const string IsOutput = $"c.id = ({SelectFirst}) + @position AND c.position = @position";
+    internal const string IsOutput = $"c.id = ({SelectFirst}) + @position AND c.position = @position";
 
     private const string SelectOutput =
         $"SELECT c.amount, w.address, c.height, c.is_coinbase, c.spent_height, c.id, w.id FROM output c JOIN owner w ON w.id = c.owner_id WHERE {IsOutput}";

@@ -26,18 +26,12 @@ internal static class SqliteQueries
     private const string After = $"({SqliteLedger.SelectFirst}) + @position";
 
     private const string Owned =
-        "SELECT txid, position, amount, height, is_coinbase, prefix, id FROM coin WHERE address = @address AND spent_height IS NULL";
+        "SELECT txid, position, amount, height, is_coinbase, id FROM coin WHERE address = @address AND spent_height IS NULL";
 
-    /// <summary>Transactions whose txids begin with the same 6 bytes are in the order in which they were stored.</summary>
     /// <remarks>
     /// SQLite does not search an index for a pair of values that ends in the id, so the rest of the previous page's group is a query of
     /// its own.
     /// </remarks>
-    private const string SelectUnspent = $"""
-        {Owned} AND prefix = substr(@txid, 1, 6) AND id > coalesce({After}, 0) UNION ALL
-        {Owned} AND prefix > coalesce(substr(@txid, 1, 6), x'') ORDER BY prefix, id LIMIT @count
-        """;
-
     private const string SelectLargest = $"""
         {Owned} AND amount = @amount AND id < coalesce({After}, 1 << 62) UNION ALL
         {Owned} AND amount < @amount ORDER BY amount DESC, id DESC LIMIT @count
@@ -94,12 +88,6 @@ internal static class SqliteQueries
         }
 
         return coins;
-    }
-
-    public static IReadOnlyList<Unspent> ReadUnspent(StoreSession db, Hash256 address, OutPoint? after, int count)
-    {
-        using var row = new SqliteStatement(db, SelectUnspent);
-        return ReadPage(row.With(address).With(after?.TxId.ToArray()).With(after?.Index ?? -1L).With(count));
     }
 
     public static IReadOnlyList<Unspent> ReadLargest(StoreSession db, Hash256 address, Unspent? after, int count)

@@ -48,7 +48,8 @@ internal sealed class ClientQueries(ReadLimiter limiter, TimeProvider time) : II
 
     private async Task Read(IIncomingGrainCallContext context, GrainId sender)
     {
-        var isForPayment = context.MethodName is nameof(ILedgerGrain.GetAvailable) or nameof(ILedgerGrain.FindBlockOf);
+        var isForPayment = context.MethodName is nameof(ILedgerGrain.GetAvailable) or nameof(ILedgerGrain.FindBlockOf)
+            or nameof(IClaimsGrain.FindClaims) or nameof(IClaimsGrain.GetOrderFunds);
         using var read = await limiter.Admit(sender, isForPayment, abort: null, CancellationToken.None)
             ?? throw new LimitExceededException(ReadLimiter.Refusal);
         using (var timeout = new CancellationTokenSource(LongestWait, time))

@@ -105,6 +105,7 @@ internal sealed class TemporaryNode : IDisposable
         var definition = new NetworkDefinition("temporary", genesisTime, BlockTime, [sealer.Address], Changes: [], Seeds: [])
         {
             Quorum = 1,
+            HasClaims = true,
             Reward = 0,
             Allocations = [new TransactionOutput(Funds, funded.Address)],
             IdleTime = NetworkDefinition.MaxIdleTime,

@@ -8,7 +8,7 @@ using Microsoft.AspNetCore.Mvc;
 
 namespace BloomCoin.Web.Api;
 
-/// <summary>GET /addresses/{address} with its unspent outputs and its history</summary>
+/// <summary>GET /addresses/{address} with its unspent outputs, its claims and its history</summary>
 internal static class AddressRoutes
 {
     private const int MaxPage = 1000, DefaultPage = 100;
@@ -19,12 +19,19 @@ internal static class AddressRoutes
     /// <summary>Lets a wallet refuse an order before it signs. A refused submission does not prove that nobody is paid.</summary>
     private const string MayPayHeader = "Bloom-May-Pay";
 
+    private const string NamesText = "1 to 100 names of marks, each of 32 hexadecimal digits, separated by commas.";
+
     public static void Map(IEndpointRouteBuilder api)
     {
         api.MapGet("/addresses/{address}", GetBalance).WithName("getBalance").WithSummary("Returns the balance of an address").WithTags("Addresses")
             .WithDescription("An address that never received a payment has a balance of zero.").DisableValidation().AsShort();
         api.MapGet("/addresses/{address}/available", GetAvailable).WithName("getAvailable").WithSummary("Returns what an address can pay with now").WithTags("Addresses")
-            .WithDescription("A payment can spend all outputs of the answer together, the change of pending payments included.")
+            .WithDescription("A payment can spend all outputs of the answer together, the change of pending payments included. "
+                + "With `names`, the answer also has their claims, and says what an order must spend or that it must wait.")
+            .ForPayments();
+        api.MapGet("/addresses/{address}/claims", FindClaims).WithName("findClaims").WithTags("Addresses")
+            .WithSummary("Returns the transactions that claim names for a payer")
+            .WithDescription("Finds pending transactions and those on the best chain. A name without a claim has no entry.")
             .ForPayments();
         api.MapGet("/addresses/{address}/unspent", ListUnspent).WithName("listUnspent").WithSummary("Lists the unspent outputs of an address").WithTags("Addresses")
             .WithDescription("A payment can spend those that are neither immature nor pending. Pages add up to a balance only if "
@@ -45,12 +52,39 @@ internal static class AddressRoutes
 
     private static async Task<Results<Ok<AvailableFacts>, ProblemHttpResult>> GetAvailable(
         HttpContext http, IBloomClient node,
-        [Description("An Ed25519 public key, 64 hexadecimal digits.")] string address, CancellationToken cancellation)
+        [Description("An Ed25519 public key, 64 hexadecimal digits.")] string address,
+        [Description(NamesText)] string? names, CancellationToken cancellation)
     {
         if (!AddressText.TryParse(address, out var owner, out var fault)) return Problem.Malformed($"{address} {fault}");
         if (http.IsNodeClosed && !http.Has(Right.Pay)) http.Response.Headers[MayPayHeader] = "no";
-        return TypedResults.Ok(AvailableFacts.Of(owner.ToString(), await node.Ledger.GetAvailable(owner, cancellation)));
+        if (names is null) return TypedResults.Ok(AvailableFacts.Of(owner.ToString(), await node.Ledger.GetAvailable(owner, cancellation)));
+        if (ParseNames(names) is not { } wanted) return WrongNames();
+        return TypedResults.Ok(AvailableFacts.Of(owner.ToString(), await node.Ledger.GetOrderFunds(owner, wanted, cancellation)));
     }
+
+    private static async Task<Results<Ok<ClaimsFacts>, ProblemHttpResult>> FindClaims(
+        IBloomClient node, [Description("An Ed25519 public key, 64 hexadecimal digits.")] string address,
+        [Description(NamesText)] string names, CancellationToken cancellation)
+    {
+        if (!AddressText.TryParse(address, out var owner, out var fault)) return Problem.Malformed($"{address} {fault}");
+        if (ParseNames(names) is not { } wanted) return WrongNames();
+        var found = await node.Ledger.FindClaims(owner, wanted, cancellation);
+        return TypedResults.Ok(new ClaimsFacts(owner.ToString(), [.. found.Select(claim => ClaimFacts.Of(claim))]));
+    }
+
+    private static UInt128[]? ParseNames(string text)
+    {
+        var parts = text.Split(',', Mark.MaxLookedUp);   // further commas make the last part malformed
+        var names = new UInt128[parts.Length];
+        for (var i = 0; i < names.Length; i++)
+        {
+            if (!Mark.TryParseHalf(parts[i], out names[i])) return null;
+        }
+
+        return names;
+    }
+
+    private static ProblemHttpResult WrongNames() => Problem.Malformed($"names must be {NamesText.TrimEnd('.')}");
 
     private static async Task<Results<Ok<UnspentPage>, ProblemHttpResult>> ListUnspent(
         IBloomClient node,

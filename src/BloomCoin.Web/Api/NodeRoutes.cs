@@ -35,6 +35,7 @@ internal static class NodeRoutes
         var status = await StatusFacts.Read(node, cancellation) with
         {
             Proposals = await unapproved is [_, ..] ids ? ids : null,
+            ClaimsDue = network.Definition is { HasVotes: true, ClaimsFrom: null } ? true : null,
             FileOutdated = IsFileOutdated(network) ? true : null,
             CheckedHeight = settings.ReadCheckedHeight?.Invoke(),
             LostSilos = settings.ListLostSilos?.Invoke() is [_, ..] lost ? lost : null,

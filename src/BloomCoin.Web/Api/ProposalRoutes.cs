@@ -161,6 +161,7 @@ internal static class ProposalRoutes
             Public = change.MakesPublic ? true : null,
             Reward = change.Reward,
             FeeRate = change.FeeRate,
+            Claims = change.AddsClaims ? true : null,
         };
         return new ProposalFacts(amendment.Id.ToString(), facts, UtcTime.Format(amendment.End), ToText(proposal.Keys)!, needed);
 
@@ -176,6 +177,7 @@ internal static class ProposalRoutes
             Quorum = change.Quorum,
             Members = ReadKeys(change.Members, "members"),
             MakesPublic = change.Public == true,
+            AddsClaims = change.Claims == true,
             Reward = change.Reward,
             FeeRate = change.FeeRate,
         };

@@ -62,7 +62,7 @@ public sealed class SyncLag(IGrainFactory grains, TimeProvider time) : IHealthCh
         ProblemHttpResult { StatusCode: StatusCodes.Status422UnprocessableEntity } refusal => route is "submitTransaction"
             && refusal.ProblemDetails.Extensions["outcome"] is nameof(SubmitOutcome.Invalid),
         Ok<SubmittedListFacts> batch => batch.Value!.Transactions.Any(one => one.Outcome == nameof(SubmitOutcome.Invalid)),
-        _ => answer is Ok<AvailableFacts> { Value.Available: 0 },
+        _ => answer is Ok<AvailableFacts> { Value.Available: 0 } or Ok<ClaimsFacts> { Value.Claims: [] },
     };
 
     /// <summary>A busy node that is current asks once a second, and no request waits for that.</summary>

@@ -203,7 +203,7 @@ internal sealed class ScaledCluster : IAsyncDisposable
         Transaction[] savings = [.. Enumerable.Range(0, Sizes.Peers(500)).Select(_ => PayNewAddress())];
         await Submit(savings);
         await Eventually.True("the savings are paid", async () => (await Sealer.Mempool.List(1)).Count == 0);
-        Savings = [.. savings.Select(payment => payment.Outputs[0])];
+        Savings = [.. savings.Select(payment => payment.Outputs[^2])];
 
         var start = Stopwatch.GetTimestamp();
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));

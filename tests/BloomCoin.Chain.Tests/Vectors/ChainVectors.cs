@@ -19,6 +19,9 @@ internal static class ChainVectors
     /// <summary>tests/vectors/money-vectors.json: addresses with letters that carry a check, and references.</summary>
     public static readonly JsonElement Money = JsonDocument.Parse(File.ReadAllBytes(PathOf("money-vectors.json"))).RootElement;
 
+    /// <summary>tests/vectors/claim-vectors.json: marks, and transactions that repeat a claim.</summary>
+    public static readonly JsonElement Claims = JsonDocument.Parse(File.ReadAllBytes(PathOf("claim-vectors.json"))).RootElement;
+
     public static JsonElement Section(string name) => Root.GetProperty(name);
 
     /// <summary>One row per entry, so that each is a test of its own.</summary>

@@ -112,6 +112,14 @@ internal sealed class FakeLedgerGrain(FakeNode node) : Grain, ILedgerGrain
     public Task<ReceiptVotes?> FindReceiptVotes(int height) => ((IChainClient)node).FindReceiptVotes(height, CancellationToken.None);
 }
 
+[StatelessWorker]
+internal sealed class FakeClaimsGrain(FakeNode node) : Grain, IClaimsGrain
+{
+    public Task<FoundClaim[]> FindClaims(Hash256 payer, UInt128[] names) => node.FindClaims(payer, names, CancellationToken.None);
+
+    public Task<OrderFunds> GetOrderFunds(Hash256 payer, UInt128[] names) => node.GetOrderFunds(payer, names, CancellationToken.None);
+}
+
 internal sealed class FakeAddressBookGrain(FakeNode node) : Grain, IAddressBookGrain
 {
     public Task<AddressPage> List(int offset, int count) => node.GetAddresses(offset, count, CancellationToken.None);

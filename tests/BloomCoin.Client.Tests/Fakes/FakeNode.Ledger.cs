@@ -12,6 +12,9 @@ internal sealed partial class FakeNode
     /// <summary>Unspent outputs by address.</summary>
     public Dictionary<Hash256, List<Unspent>> Owned { get; } = [];
 
+    /// <summary>Claims by payer.</summary>
+    public Dictionary<Hash256, List<FoundClaim>> Claims { get; } = [];
+
     /// <summary>The payments of addresses, newest first.</summary>
     public Dictionary<Hash256, List<AddressPayment>> History { get; } = [];
 
@@ -97,6 +100,12 @@ internal sealed partial class FakeNode
         var available = all.FindAll(output => !output.IsPending || !IsChainFull);
         return new AvailableFunds(next - 1, Sum(available), Sum(owned.Except(mature)), Sum(all) - Sum(available), [.. available.Take(999)]);
     }, cancellation);
+
+    public Task<FoundClaim[]> FindClaims(Hash256 payer, UInt128[] names, CancellationToken cancellation = default) =>
+        Answer(() => Claims.GetValueOrDefault(payer, []).Where(claim => names.Contains(claim.Name)).ToArray(), cancellation);
+
+    public async Task<OrderFunds> GetOrderFunds(Hash256 payer, UInt128[] names, CancellationToken cancellation = default) =>
+        new(await GetAvailable(payer, cancellation), await FindClaims(payer, names, cancellation));
 
     public Task<KnownOutput[]> FindOutputs(OutPoint[] outputs, CancellationToken cancellation) => Answer(
         () => (KnownOutput[])[.. from owner in Owned from unspent in owner.Value where outputs.Contains(unspent.Output) select new KnownOutput(unspent.Output, unspent.Amount, owner.Key)],

@@ -90,6 +90,14 @@ public abstract class EditedBackupRules : IAsyncLifetime
             Transaction.Create([.. payment.Inputs], [payment.Outputs[0], new(RestoredChain.Price, payee.Address)]));
     }
 
+    [Theory]
+    [InlineData("DELETE FROM claim WHERE height = 3", "a claim of block 3 is missing")]
+    [InlineData("UPDATE claim SET position = 0 WHERE height = 3", "a claim of block 3 is missing")]
+    [InlineData(
+        "INSERT INTO claim (name, owner_id, height, position) SELECT name, owner_id, 9, 1 FROM claim", "no block has 3 of its claims")]
+    public Task A_backup_that_would_let_an_order_be_paid_twice_or_never_is_refused(string edit, string reason) =>
+        AssertRefused(edit, reason);
+
     [Fact]
     public Task No_object_of_the_schema_changes_an_answer() => AssertHarmless([.. ObjectEdits.Select(edit => new Statement(edit))]);
 

@@ -31,6 +31,7 @@ internal sealed class SmallBackup
     private static readonly NetworkDefinition File = new("own", Start, 5, [Sealer.Address], [], [])
     {
         Quorum = 1,
+        HasClaims = true,
         Allocations = [new(1_000_000, Payer.Address), new(1_000, Saver.Address)],
     };
 
@@ -186,11 +187,17 @@ internal sealed class SmallBackup
             answers.Add(await coins.ReadCoins([.. Enumerable.Range(0, 9).Select(index => new OutPoint(transaction.Id, (uint)index))]));
         }
 
+        PayerClaim[] claims =
+        [
+            .. from maker in transactions from payer in new[] { Payer, Shop, Saver, Sealer }
+               select new PayerClaim(payer.Address, Mark.ReadHalf(maker.Id.ToArray())),
+        ];
+        answers.AddRange(await coins.ReadClaims(claims), await coins.FindClaimants(claims));
         foreach (var owned in transactions.SelectMany(one => one.Outputs).GroupBy(output => output.Address))
         {
             var address = owned.Key;
             answers.Add(await coins.ReadBalance(address));
-            if (owned.All(output => output.Amount == 0)) continue;   // it only carries bytes of the amendment
+            if (owned.All(output => output.Amount == 0)) continue;   // it only carries bytes of the amendment or of a mark
             answers.Add(await coins.ReadHistory(address, null, 99));
             answers.AddRange(await coins.ReadUnspent(address, null, 99), await coins.ReadLargest(address, null, 99));
             if (await coins.ReadUnspent(address, null, 1) is [var first]) answers.Add(await coins.ReadUnspent(address, first.Output, 99));
@@ -202,7 +209,13 @@ internal sealed class SmallBackup
     private static BlockId IdOf(StoredBlock block) => new(block.Height, block.Hash);
 
     private static Transaction Pay(Transaction maker, ulong price = 7) => Payer.Key.Sign(Transaction.Create(
-        [new(new(maker.Id, 0), default)], [new(maker.Outputs[0].Amount - price, Payer.Address), new(price, Shop.Address)]));
+        [new(new(maker.Id, (uint)ChangeOf(maker)), default)],
+        [
+            new Mark(Mark.ReadHalf(maker.Id.ToArray()), price).ToOutput(),
+            new(maker.Outputs[ChangeOf(maker)].Amount - price, Payer.Address), new(price, Shop.Address),
+        ]));
+
+    private static int ChangeOf(Transaction maker) => Mark.Of(maker) is null ? 0 : 1;
 
     private StoredBlock Next(StoredBlock last, Transaction? payment, Proposal? carried = null, uint seconds = 5)
     {

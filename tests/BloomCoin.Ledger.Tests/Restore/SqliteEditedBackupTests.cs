@@ -33,7 +33,7 @@ public sealed class SqliteEditedBackupTests : EditedBackupRules
         "DROP INDEX output_txid",
         "DROP TABLE evidence",
         "CREATE TABLE restore_check AS SELECT 1 AS id, height, hash, 0 AS outputs, 0 AS spent, NULL AS fault, hash AS unjudged FROM tip",
-        $"{Rewrite} sql = replace(sql, 'IS NULL', 'IS NOT NULL') WHERE name = 'output_owner'",
+        $"{Rewrite} sql = replace(sql, 'IS NULL', 'IS NOT NULL') WHERE name = 'output_amount'",
         $"""
         DROP INDEX output_amount; CREATE INDEX output_amount ON output (owner_id, height) WHERE spent_height IS NULL;
         {Rewrite} sql = replace(sql, 'height)', 'amount)') WHERE name = 'output_amount'

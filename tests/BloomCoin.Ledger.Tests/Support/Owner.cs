@@ -29,6 +29,11 @@ internal sealed class Owner(string name)
     public Transaction Pay(Transaction maker, ulong fee, int output = 0, int outputs = 1) =>
         Pay(maker.Outputs[output].Amount, fee, [new OutPoint(maker.Id, (uint)output)], outputs);
 
+    /// <summary>Returns a payment like the other ones, with a mark. Its amount is in output 1.</summary>
+    public Transaction Claim(Transaction maker, UInt128 name, ulong fee = 1000, int output = 0) => Key.Sign(Transaction.Create(
+        [new(new OutPoint(maker.Id, (uint)output), default)],
+        [new Mark(name, Digest: fee).ToOutput(), new(maker.Outputs[output].Amount - fee, Address)]));
+
     /// <summary>Returns a network with a block every two seconds, which owners seal.</summary>
     public static ChainParameters NetworkOf(params IEnumerable<Owner> sealers) => ChainParameters.Sealed(
         new NetworkDefinition("sealed", GenesisTime: 1_735_689_600, BlockTime: 2, [.. sealers.Select(sealer => sealer.Address)], Changes: [], Seeds: []));

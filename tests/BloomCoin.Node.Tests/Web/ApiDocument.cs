@@ -125,6 +125,7 @@ internal sealed class ApiDocument(JsonNode root)
         {
             "block" => "1",
             "txid" or "address" or "id" => new string('a', 64),
+            "names" => new string('a', 32),
             "peer" => "203.0.113.7:8333",
             "sort" => "Bytes",
             "q" or "text" or "gateway" => "1",

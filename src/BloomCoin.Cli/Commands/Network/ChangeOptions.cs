@@ -4,7 +4,7 @@ using BloomCoin.Chain;
 
 namespace BloomCoin.Cli.Commands.Network;
 
-/// <summary>The options of bloom network propose and change for the sealers, the quorum, the reward and the fee rate.</summary>
+/// <summary>The options of bloom network propose and change for the sealers, the quorum, the reward, the fee rate and claims.</summary>
 internal sealed class ChangeOptions
 {
     private readonly Option<string[]> _added = new("--add")
@@ -23,6 +23,12 @@ internal sealed class ChangeOptions
     private readonly Option<ulong?> _reward = AmountOption("--reward", "The coins that each block creates for its sealer.");
     private readonly Option<ulong?> _feeRate = FeeRateOption();
 
+    private readonly Option<bool> _claims = new("--claims")
+    {
+        Description = "Lets the network accept each id of a payer only once, so that a key can pay many orders in a block. "
+            + "Upgrade all nodes first: earlier versions cannot follow afterwards.",
+    };
+
     /// <summary>Adds the options to a command.</summary>
     public ChangeOptions(Command command, string aboutQuorum)
     {
@@ -30,7 +36,7 @@ internal sealed class ChangeOptions
         foreach (var option in All) command.Add(option);
     }
 
-    private Option[] All => [_added, _removed, _quorum, _reward, _feeRate];
+    private Option[] All => [_added, _removed, _quorum, _reward, _feeRate, _claims];
 
     public static Option<ulong?> AmountOption(string name, string description) =>
         new(name) { Description = description, HelpName = "AMOUNT", CustomParser = AmountParser.Parse };
@@ -51,7 +57,7 @@ internal sealed class ChangeOptions
     };
 
     /// <summary>Returns whether the command line has any of these options.</summary>
-    public bool AreGiven(CommandResult result) => Array.Exists(All, option => result.GetResult(option) is not null);
+    public bool AreGiven(CommandResult result) => Array.Exists(All, option => result.GetResult(option) is { Implicit: false });
 
     /// <summary>Returns whether the operator has chosen the quorum.</summary>
     public bool HasQuorum(ParseResult parsed) => parsed.GetValue(_quorum) is not null;
@@ -59,6 +65,8 @@ internal sealed class ChangeOptions
     /// <summary>Returns the next entry of a definition, without its height; or what is wrong with a key.</summary>
     public (SealerChange? Change, string? Fault) Read(ParseResult parsed, NetworkDefinition network)
     {
+        if (parsed.GetValue(_claims) && network.ClaimsFrom is { } from)
+            return (null, FormattableString.Invariant($"{_claims.Name} changes nothing: the network has that rule from height {from} on"));
         var sealers = network.SealersAt(int.MaxValue).ToList();
         foreach (var key in parsed.GetValue(_removed) ?? [])
         {
@@ -77,6 +85,7 @@ internal sealed class ChangeOptions
             Quorum = parsed.GetValue(_quorum) ?? Handover.QuorumFor(network, sealers.Count),
             Reward = parsed.GetValue(_reward),
             FeeRate = parsed.GetValue(_feeRate),
+            AddsClaims = parsed.GetValue(_claims),
         };
         return (change, null);
     }

@@ -8,6 +8,8 @@ namespace BloomCoin.Cli.Commands.Network;
 /// <summary>Formats a network as text.</summary>
 public static class NetworkText
 {
+    internal const string Claims = "the network accepts each id of a payer only once";
+
     public static void WriteTo(this NetworkFacts facts, FactSheet sheet)
     {
         sheet.Add("network", facts.Name);
@@ -20,6 +22,7 @@ public static class NetworkText
         if (facts.Reward is { } reward) sheet.Add("reward", $"{Amount.Format(reward)} {facts.Symbol} a block");
         else WriteHalvings(facts, sheet);
         if (facts.Sealers is not null) WriteFeeRate(facts.FeeRate, facts.Symbol, sheet);
+        if (facts.ClaimsFrom is { } from) sheet.Add("claims", from == 1 ? Claims : Invariant($"{Claims}, from height {from} on"));
         if (facts.IdleTime is { } idle) sheet.Add("idle_time", $"{idle} s between blocks while there is nothing to confirm");
         foreach (var allocation in facts.Allocations ?? []) sheet.Add("allocation", $"{sheet.Address(allocation.Address)} {Amount.Format(allocation.Amount)} {facts.Symbol}");
         var before = facts.Sealers;

@@ -98,6 +98,7 @@ internal static class NewNetwork
                 [.. keys.Select(key => key.Address), .. given], Changes: [], seeds)
             {
                 Quorum = quorum,
+                HasClaims = true,
                 Members = members,
                 MinBlockTimeMs = (uint?)minBlockTime?.TotalMilliseconds,
             };

@@ -57,10 +57,13 @@ internal sealed class ParentEntry(NodeBranch branch, NetworkDefinition file, Net
     private static SealerChange? FindListChange(NetworkDefinition network, int height) =>
         ListChanges(network).LastOrDefault(one => one.Height <= height);
 
-    /// <summary>Lets the sealers and the quorum from before a height stay until a later one. Rewards and fee rates do not move.</summary>
+    /// <summary>Returns whether an entry changes something beside the sealers and their votes.</summary>
+    private static bool ChangesMore(SealerChange entry) => entry is not { Reward: null, FeeRate: null, AddsClaims: false };
+
+    /// <summary>Lets the sealers and the quorum from before a height stay until a later one. Other changes do not move.</summary>
     private static NetworkDefinition Postpone(NetworkDefinition network, int from, int to)
     {
-        var between = network.Changes.Where(one => one.Height >= from && one.Height < to && one is not { Reward: null, FeeRate: null })
+        var between = network.Changes.Where(one => one.Height >= from && one.Height < to && ChangesMore(one))
             .Select(one => one with { Sealers = network.SealersAt(from - 1), Quorum = null });
         var moved = network.Changes.FirstOrDefault(one => one.Height == to) ?? new SealerChange(to, network.SealersAt(to));
         return network with
@@ -73,17 +76,18 @@ internal sealed class ParentEntry(NodeBranch branch, NetworkDefinition file, Net
         };
     }
 
-    /// <summary>Replaces the sealers and quorums of entries from the change's height on. Their rewards and fee rates stay.</summary>
+    /// <summary>Replaces the sealers and quorums of entries from the change's height on. Their other changes stay.</summary>
     private NetworkDefinition Replace(SealerChange change)
     {
         var same = file.Changes.FirstOrDefault(one => one.Height == change.Height);
-        var later = file.Changes.Where(one => one.Height > change.Height && one is not { Reward: null, FeeRate: null })
-            .Select(one => new SealerChange(one.Height, change.Sealers) { Reward = one.Reward, FeeRate = one.FeeRate });
+        var later = file.Changes.Where(one => one.Height > change.Height && ChangesMore(one)).Select(one =>
+            new SealerChange(one.Height, change.Sealers) { Reward = one.Reward, FeeRate = one.FeeRate, AddsClaims = one.AddsClaims });
         var imposed = change with
         {
             Quorum = change.Quorum ?? file.QuorumAt(int.MaxValue),
             Reward = change.Reward ?? same?.Reward,
             FeeRate = change.FeeRate ?? same?.FeeRate,
+            AddsClaims = change.AddsClaims || same?.AddsClaims == true,
         };
         return file with { Changes = [.. file.Changes.Where(one => one.Height < change.Height), imposed, .. later] };
     }

@@ -25,7 +25,8 @@ internal static class ProposalCommands
         command.Validators.Add(result =>
         {
             if (!options.AreGiven(result) && !members.AreGiven(result))
-                result.AddError("say what changes, with --add, --remove, --quorum, --add-member, --remove-member, --reward or --fee-rate");
+                result.AddError(
+                    "say what changes, with --add, --remove, --quorum, --add-member, --remove-member, --claims, --reward or --fee-rate");
         });
         command.SetAction((parsed, cancellation) => NodeCommand.Run(context, node, parsed, async api =>
         {
@@ -47,6 +48,7 @@ internal static class ProposalCommands
                 Members = keys,
                 Reward = entry.Reward,
                 FeeRate = entry.FeeRate,
+                AddsClaims = entry.AddsClaims,
             };
             return await session.Propose(change, parsed.GetValue(yes), options.HasQuorum(parsed));
         }, cancellation));

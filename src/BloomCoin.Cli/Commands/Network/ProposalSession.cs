@@ -98,6 +98,7 @@ internal sealed class ProposalSession(
             Members = change.Members?.Select(key => key.ToString()).ToList(),
             Reward = change.Reward,
             FeeRate = change.FeeRate,
+            Claims = change.AddsClaims ? true : null,
         };
         if (!insists && !hasChosenQuorum && ListAfter(facts) is var after && after.MayLie < Present.MayLie)
         {
@@ -231,6 +232,7 @@ internal sealed class ProposalSession(
             sheet.Add("warning", $"{sheet.Address(key)} is a sealer afterwards, and reads on");
         if (change.Reward is { } reward) sheet.Add("reward", $"{sheet.Coins(reward)} a block");
         if (change.FeeRate is not null) NetworkText.WriteFeeRate(change.FeeRate, network.Symbol, sheet);
+        if (change.Claims == true) sheet.Add("claims", $"{NetworkText.Claims}. Nodes of earlier versions cannot follow afterwards");
     }
 
     private void WriteApprovals(ProposalFacts proposal, FactSheet sheet)

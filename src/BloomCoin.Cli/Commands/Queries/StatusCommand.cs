@@ -42,6 +42,8 @@ public static class StatusText
         foreach (var silo in facts.LostSilos ?? []) sheet.Add("lost", $"{silo} has left the cluster, and no silo has replaced it");
         if (facts.CheckedHeight is { } done) sheet.Add("restored", $"checked up to height {done}; the rest is only as true as the backup");
         foreach (var id in facts.Proposals ?? []) sheet.Add("proposal", $"{id} waits for this sealer: see bloom network proposals");
+        if (facts.ClaimsDue == true)
+            sheet.Add("amendment", "is due: a key pays only one order in a block. Upgrade all nodes, then bloom network propose --claims");
         if (facts.FileOutdated == true) sheet.Add("file", $"lacks a change of the sealers: {ProposalSession.ReplaceFile}");
         if (facts.Pace is { } pace) sheet.Add("pace", pace.NextBlockBy is { } latest ? $"{pace.State}: the next block is due with the next payment, or at {latest}" : pace.State);
         sheet.Add("sync", Describe(facts.Sync));

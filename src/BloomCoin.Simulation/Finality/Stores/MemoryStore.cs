@@ -73,6 +73,14 @@ internal class MemoryStore(Database database) : IChainStore, ICoinStore, IVoteSt
     public Task<IReadOnlyList<StoredCoin?>> ReadCoins(IReadOnlyList<OutPoint> outputs, CancellationToken cancellation = default) =>
         List(() => outputs.Select(output => State.Tip!.Coins.TryGetValue(output, out var coin) ? coin : (StoredCoin?)null));
 
+    public Task<IReadOnlyList<TransactionPlace?>> ReadClaims(IReadOnlyList<PayerClaim> claims, CancellationToken cancellation = default) =>
+        List(() =>
+        {
+            var rows = ClaimRow.Of(State.Best.Select(block => block.Stored)).ToLookup(
+                row => new PayerClaim(State.Tip!.Coins[row.FirstInput].Coin.Address, row.Name), row => (TransactionPlace?)row.Place);
+            return claims.Select(claim => rows[claim].FirstOrDefault());
+        });
+
     public Task<ChainFence> TakeOver(CancellationToken cancellation = default) =>
         Call(() => (State = State with { Epoch = State.Epoch + 1 }).Fence);
 
@@ -171,6 +179,11 @@ internal class MemoryStore(Database database) : IChainStore, ICoinStore, IVoteSt
     Task<int?> IVoteStore.FindGap(int start, int length, int end, CancellationToken cancellation) => throw Unused();
 
     Task<StoredTransaction?> ICoinStore.FindTransaction(Hash256 txid, CancellationToken cancellation) => throw Unused();
+
+    Task<IReadOnlyList<StoredClaim>> ICoinStore.FindClaimants(IReadOnlyList<PayerClaim> claims, CancellationToken cancellation) =>
+        throw Unused();
+
+    Task<Unspent?> ICoinStore.FindOldest(Hash256 address, int final, CancellationToken cancellation) => throw Unused();
 
     Task<AddressBalance> ICoinStore.ReadBalance(Hash256 address, CancellationToken cancellation) => throw Unused();
 

@@ -133,7 +133,7 @@ public abstract partial class ChainStoreRules
         var expected = CoinModel.Of(chain).Where(coin => coin.Value.Coin.Address == owner && coin.Value.SpentHeight is null);
         Assert.Equal(expected.Select(coin => Listed(coin.Key, coin.Value.Coin)).ToHashSet(), listed.ToHashSet());
         Assert.Equal(9, listed.Count);
-        Assert.Equal(listed.OrderBy(coin => coin.Output.TxId.ToString(), StringComparer.Ordinal).ThenBy(coin => coin.Output.Index), listed);
+        Assert.Equal(listed.OrderByDescending(coin => coin.Amount), listed);
     }
 
     [Theory, InlineData(1), InlineData(7), InlineData(1000)]

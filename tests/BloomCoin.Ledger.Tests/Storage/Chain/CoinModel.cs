@@ -49,9 +49,36 @@ internal static class CoinModel
             Assert.Equal((TestChain.Tip(chain[^1]), coins.Count(), coins.Sum(coin => (long)coin.Amount)), (balance.Tip, (int)balance.Outputs, (long)balance.Total));
         }
 
+        await CheckClaims(store, chain, model, others ?? []);
+
         // Block by block, because two branches may contain the same transaction.
         var elsewhere = (others ?? []).SelectMany(block => Of([Unlinked(block)]).Keys).Except(model.Keys).ToList();
         Assert.All(await store.ReadCoins(elsewhere), coin => Assert.Null(coin));
+    }
+
+    /// <summary>Asks for every name of any branch together with every payer.</summary>
+    private static async Task CheckClaims(
+        ICoinStore store, IReadOnlyList<StoredBlock> chain, Dictionary<OutPoint, StoredCoin> coins, IEnumerable<StoredBlock> others)
+    {
+        var first = new Dictionary<PayerClaim, (TransactionPlace Place, StoredClaim Found)>();
+        foreach (var block in chain)
+        {
+            foreach (var (position, transaction) in block.Transactions.Index())
+            {
+                if (Mark.Of(transaction) is not { } mark) continue;
+                var claim = new PayerClaim(coins[transaction.Inputs[0].Spends].Coin.Address, mark.Name);
+                first.TryAdd(claim, (new(block.Height, position), new(mark, transaction.Id, block.Height, block.Hash)));
+            }
+        }
+
+        var marked = chain.Concat(others).SelectMany(block => block.Transactions).Where(one => Mark.Of(one) is not null).ToList();
+        var payers = coins.Values.CountBy(coin => coin.Coin.Address).Where(owner => owner.Value > 1).Select(owner => owner.Key).Take(20);
+        var asked = marked.Select(one => Mark.Of(one)!.Value.Name).Distinct()
+            .SelectMany(name => payers.Select(payer => new PayerClaim(payer, name))).Union(first.Keys).ToList();
+        Assert.Equal(
+            asked.Select(claim => first.TryGetValue(claim, out var one) ? one.Place : (TransactionPlace?)null),
+            await store.ReadClaims(asked));
+        Assert.Equal(first.Values.Select(one => one.Found).ToHashSet(), [.. await store.FindClaimants(asked)]);
     }
 
     /// <summary>

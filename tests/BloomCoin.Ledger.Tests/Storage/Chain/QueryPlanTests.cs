@@ -16,6 +16,7 @@ public sealed partial class QueryPlanTests : IAsyncLifetime
 
     private static readonly Dictionary<string, string> Statements =
         new[] { typeof(ChainStore), typeof(SqliteChainStore), typeof(SqliteLedger), typeof(SqliteQueries), typeof(PackedBodies) }
+        .Append(typeof(SqliteClaims))
         .SelectMany(type => type.GetFields(BindingFlags.Static | BindingFlags.NonPublic))
         .Where(field => field.IsLiteral && field.FieldType == typeof(string))
         .Select(field => (field.Name, field.GetRawConstantValue()))
@@ -52,7 +53,7 @@ public sealed partial class QueryPlanTests : IAsyncLifetime
         Assert.NotEmpty(ReadWhole(Statements["SumSupply"]));
     }
 
-    [Theory, InlineData("SelectLargest"), InlineData("SelectUnspent"), InlineData("SelectEntries"), InlineData("SelectBalance")]
+    [Theory, InlineData("SelectLargest"), InlineData("SelectEntries"), InlineData("SelectBalance")]
     [InlineData("SelectOutputsFrom")]
     public void No_question_sorts_all_rows_of_an_address(string statement) =>
         Assert.DoesNotContain(Explain(Statements[statement]), step => step.Contains("TEMP B-TREE", StringComparison.Ordinal));
@@ -77,7 +78,7 @@ public sealed partial class QueryPlanTests : IAsyncLifetime
 
     /// <summary>Matches a scan of a table that grows with the chain, by its name or by its alias in the statements.</summary>
     [GeneratedRegex(
-        @"^SCAN (header|body|best_chain|output|owner|entry|h|b|c|f|p|w|y)\b",
+        @"^SCAN (header|body|best_chain|output|owner|entry|claim|h|b|c|f|p|w|y)\b",
         RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: Timeout.Infinite)]
     private static partial Regex Whole();
 

@@ -13,6 +13,9 @@ public sealed class SqliteChainStoreTests : ChainStoreRules
 
     protected override string History => "entry";
 
+    protected override string RemoveClaims =>
+        "DELETE FROM schema_version WHERE component = 'chain' AND version = 14; CREATE INDEX output_owner ON output (owner_id)";
+
     protected override Task CreateEmpty()
     {
         _directory = Path.Combine(_root.FullName, $"{++_stores}");

@@ -99,12 +99,15 @@ internal static class TestChain
         {
             var inputs = Enumerable.Range(0, Math.Min(unspent.Count, random.Next(1, 3))).Select(_ => Take(unspent, random));
             var outputs = Enumerable.Range(0, random.Next(1, 4)).Select(_ => new TransactionOutput((ulong)Math.Max(0, random.Next(-50, 500)), Owner(random)));   // 0 as in references
-            Add(transactions, Transaction.Create([.. inputs], [.. outputs]), unspent);
+            Add(transactions, Transaction.Create([.. inputs], [.. MarkOf(height + spending), .. outputs]), unspent);
         }
 
         unspent.Add(new OutPoint(transactions[0].Id, 0));
         return transactions;
     }
+
+    /// <summary>Returns a mark for one number in three. There are few names, so that payers share and repeat them.</summary>
+    private static TransactionOutput[] MarkOf(int number) => number % 3 == 0 ? [new Mark((uint)number % 4, (uint)number).ToOutput()] : [];
 
     private static void Add(List<Transaction> transactions, Transaction transaction, List<OutPoint> unspent)
     {
