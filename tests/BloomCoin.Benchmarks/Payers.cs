@@ -28,7 +28,7 @@ internal sealed class Payers : IDisposable
         Network = ChainParameters.Sealed(new NetworkDefinition("bench", (uint)since.ToUnixTimeSeconds(), blockTime, [.. sealers.Select(key => key.Address)], [], [])
         {
             Quorum = quorum,
-            HasClaims = true,
+            HasClaims = HasMarks,
             MinBlockTimeMs = minBlockTimeMs,
             Reward = Rewards.At(1),
             Allocations = [.. Enumerable.Repeat(new TransactionOutput(Constants.MaxAmount / 100, _keys[0].Address), 100)],
@@ -94,7 +94,7 @@ internal sealed class Payers : IDisposable
     /// <summary>Returns the next payments.</summary>
     public IEnumerable<Transaction> Pay(int count) => Enumerable.Range(0, count).Select(_ => Pay());
 
-    /// <summary>Returns a mark that looks as random as a wallet's; none with BLOOM_BENCH_MARKS=no, which shows what marks cost.</summary>
+    /// <summary>Returns a mark that looks as random as a wallet's; none with BLOOM_BENCH_MARKS=no, which an older node needs.</summary>
     public static TransactionOutput[] MarkOf(OutPoint spent) =>
         HasMarks ? [new(0, DoubleSha256.Of([.. spent.TxId.ToArray(), .. BitConverter.GetBytes(spent.Index)]))] : [];
 
