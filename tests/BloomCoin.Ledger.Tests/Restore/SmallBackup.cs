@@ -211,7 +211,7 @@ internal sealed class SmallBackup
     private static Transaction Pay(Transaction maker, ulong price = 7) => Payer.Key.Sign(Transaction.Create(
         [new(new(maker.Id, (uint)ChangeOf(maker)), default)],
         [
-            new Mark(Mark.ReadHalf(maker.Id.ToArray()), price).ToOutput(),
+            new Mark(Mark.ReadHalf(maker.Id.ToArray()), Digest: 1).ToOutput(),
             new(maker.Outputs[ChangeOf(maker)].Amount - price, Payer.Address), new(price, Shop.Address),
         ]));
 
