@@ -75,7 +75,8 @@ internal sealed class SessionHost(
             var cause = ExplainSilence(session, await session.Run(dialsTls));
             context.Metrics.Disconnected(cause.Reason, slot.Outbound);
             var level = cause.Reason == DisconnectReason.SelfConnection ? LogLevel.Debug : LogLevel.Information;   // it is repeated
-            context.Log.Disconnected(level, session.Key, SessionMetrics.DirectionOf(slot.Outbound), cause.Reason, cause.Detail);
+            var direction = SessionMetrics.DirectionOf(slot.Outbound);
+            context.Log.Disconnected(level, session.Key, direction, cause.Reason, cause.Detail);
             if (cause.Fault is { } fault) context.Log.SessionFailed(fault);
             if (connection.HasProxyHeader) admission.Lasting.AddUnexpectedHeader(connection.Remote.Address);
             var wantsTls = cause.Reason == DisconnectReason.Reconnecting && session.WantsTls;
