@@ -3,8 +3,8 @@ using System.Reflection;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Client;
-using BloomCoin.Client.Reading;
 using BloomCoin.Testing;
+using BloomCoin.Web.Reading;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace BloomCoin.Web.Tests;

@@ -1,12 +1,13 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using BloomCoin.Chain;
-using BloomCoin.Client.Reading;
 
 namespace BloomCoin.Client;
 
 /// <summary>
 /// Runs one <see cref="NewsReader"/> for all who follow an address through a client. It calls nothing while nobody is subscribed.
 /// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "A semaphore whose wait handle is never used holds no resource.")]
 internal sealed class AddressNews(IBloomClient node, TimeProvider time)
 {
     /// <summary>The most current followers that query the node at a time.</summary>
@@ -21,7 +22,7 @@ internal sealed class AddressNews(IBloomClient node, TimeProvider time)
     private Reading? _reading;
 
     /// <summary>Gives the replays of an application their permits. It admits all: the application decides how many it starts.</summary>
-    private ReadLimiter Replays => LazyInitializer.EnsureInitialized(ref field, () => new(time, MaxQueries, maxOpen: int.MaxValue));
+    private readonly SemaphoreSlim _replays = new(MaxQueries);
 
     /// <summary>Returns the instance that all followers of a client share.</summary>
     public static AddressNews Of(IBloomClient node, TimeProvider time) => Shared.GetValue(node, _ => new AddressNews(node, time));
@@ -49,7 +50,7 @@ internal sealed class AddressNews(IBloomClient node, TimeProvider time)
         }
     }
 
-    public async Task<LongRead> AdmitReplay(CancellationToken cancellation) => (await Replays.Admit(this, abort: null, cancellation))!;
+    public IReplay StartReplay() => new Replay(_replays);
 
     private Reading Start()
     {
@@ -95,4 +96,22 @@ internal sealed class AddressNews(IBloomClient node, TimeProvider time)
     /// <param name="Turns">Limits the queries of the followers.</param>
     private sealed record Reading(
         FollowedAddresses Followed, TaskCompletionSource Started, CancellationTokenSource End, SemaphoreSlim Turns);
+
+    private sealed class Replay(SemaphoreSlim permits) : IReplay
+    {
+        private bool _hasPermit;
+
+        public async ValueTask Run(CancellationToken cancellation)
+        {
+            await permits.WaitAsync(cancellation);
+            _hasPermit = true;
+        }
+
+        public void Pause()
+        {
+            if (Interlocked.Exchange(ref _hasPermit, false)) permits.Release();
+        }
+
+        public void Dispose() => Pause();
+    }
 }

@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using BloomCoin.Chain;
-using BloomCoin.Client.Reading;
 
 namespace BloomCoin.Client;
 
@@ -68,7 +67,7 @@ internal sealed class AddressSubscription : IDisposable
     /// <param name="replay">The long read whose permits run the parts; null for a current follower, which must not wait for those.</param>
     /// <param name="cancellation">Ends the query.</param>
     public async IAsyncEnumerable<PaymentNews> ReadInParts(
-        IAsyncEnumerable<PaymentNews?> query, LongRead? replay, [EnumeratorCancellation] CancellationToken cancellation)
+        IAsyncEnumerable<PaymentNews?> query, IReplay? replay, [EnumeratorCancellation] CancellationToken cancellation)
     {
         await using var steps = query.GetAsyncEnumerator(cancellation);
         var part = new List<PaymentNews>();

@@ -4,7 +4,6 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Rules;
 using BloomCoin.Client.Facts;
-using BloomCoin.Client.Reading;
 using BloomCoin.Keys;
 
 namespace BloomCoin.Client;
@@ -67,7 +66,7 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
     private bool _mustReadAgain;
 
     /// <summary>Admits a replay as a long read of a silo; null in an application.</summary>
-    public Func<CancellationToken, Task<LongRead>>? AdmitReplay { get; init; }
+    public Func<CancellationToken, Task<IReplay>>? AdmitReplay { get; init; }
 
     private bool HasRoom => _unsettled.Count < (Volatile.Read(ref _rememberedInAll) < MaxPendingInAll ? MaxPending : AlwaysRemembered);
 
@@ -116,7 +115,7 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
                 else if (_mustReadAgain || !subscription.IsBehind(_last))
                 {
                     using var replay = await NeedsReplay(subscription, cancellation)
-                        ? await (AdmitReplay ?? AddressNews.Of(node, time).AdmitReplay)(cancellation)
+                        ? AdmitReplay is null ? AddressNews.Of(node, time).StartReplay() : await AdmitReplay(cancellation)
                         : null;
                     await foreach (var news in subscription.ReadInParts(Query(subscription, cancellation), replay, cancellation))
                         yield return news;

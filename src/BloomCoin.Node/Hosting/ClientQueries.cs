@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Reflection;
 using BloomCoin.Abstractions;
-using BloomCoin.Client.Reading;
 using BloomCoin.Grains.Access;
+using BloomCoin.Web.Reading;
 using Orleans.Concurrency;
 
 namespace BloomCoin.Node.Hosting;

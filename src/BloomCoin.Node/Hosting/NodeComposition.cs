@@ -2,7 +2,6 @@ using System.Net;
 using System.Runtime.InteropServices;
 using BloomCoin.Chain;
 using BloomCoin.Client;
-using BloomCoin.Client.Reading;
 using BloomCoin.Gateway;
 using BloomCoin.Grains;
 using BloomCoin.Grains.Chain;
@@ -16,6 +15,7 @@ using BloomCoin.Peering;
 using BloomCoin.Web;
 using BloomCoin.Web.Access;
 using BloomCoin.Web.Api;
+using BloomCoin.Web.Reading;
 using Microsoft.AspNetCore.Diagnostics.HealthChecks;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 

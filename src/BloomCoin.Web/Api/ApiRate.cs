@@ -1,5 +1,5 @@
 using System.Threading.RateLimiting;
-using BloomCoin.Client.Reading;
+using BloomCoin.Web.Reading;
 using Microsoft.Net.Http.Headers;
 
 namespace BloomCoin.Web.Api;

@@ -1,5 +1,5 @@
 using System.IO.Pipelines;
-using BloomCoin.Client.Reading;
+using BloomCoin.Web.Reading;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Http.Timeouts;
 

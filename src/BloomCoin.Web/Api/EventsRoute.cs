@@ -6,6 +6,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Client.Facts;
+using BloomCoin.Web.Facts;
 using Microsoft.AspNetCore.Http.Json;
 using Microsoft.Extensions.Options;
 

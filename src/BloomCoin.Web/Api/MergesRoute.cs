@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Net.ServerSentEvents;
 using System.Text.Json;
 using BloomCoin.Client;
-using BloomCoin.Client.Facts;
+using BloomCoin.Web.Facts;
 using Microsoft.AspNetCore.Http.Json;
 using Microsoft.Extensions.Options;
 

@@ -1,4 +1,5 @@
-using BloomCoin.Client.Reading;
+using BloomCoin.Client;
+using BloomCoin.Web.Reading;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace BloomCoin.Web.Api;
@@ -12,7 +13,7 @@ internal sealed class ReadGate(ReadLimiter limiter, NodeProblems problems) : IMi
             : next(context);
 
     /// <summary>Admits the replay of a stream. The stream has begun, so the replay waits instead of being refused.</summary>
-    public async Task<LongRead> AdmitReplay(HttpContext context, CancellationToken cancellation)
+    public async Task<IReplay> AdmitReplay(HttpContext context, CancellationToken cancellation)
     {
         while (true)
         {

@@ -2,8 +2,9 @@ using System.Net;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Client;
-using BloomCoin.Client.Facts;
 using BloomCoin.Web.Api;
+using BloomCoin.Web.Facts;
+using BloomCoin.Web.Reading;
 
 namespace BloomCoin.Web.Live;
 

@@ -4,7 +4,7 @@ using BloomCoin.Api;
 using BloomCoin.Cli.Commands.Queries;
 using BloomCoin.Cli.Terminal;
 using BloomCoin.Cli.Tests.Fakes;
-using BloomCoin.Client.Facts;
+using BloomCoin.Web.Facts;
 using Spectre.Console;
 
 namespace BloomCoin.Cli.Tests.Commands;

@@ -1,4 +1,5 @@
 using BloomCoin.Node.Tests.Processes;
+using BloomCoin.Web.Facts;
 using static BloomCoin.Node.Tests.Released.ReleasedNetwork;
 
 namespace BloomCoin.Node.Tests.Released;

@@ -1,6 +1,6 @@
 using System.Threading.RateLimiting;
 
-namespace BloomCoin.Client.Reading;
+namespace BloomCoin.Web.Reading;
 
 /// <summary>Bounds the long reads of a process, whether they are requests, exports, replays of streams or queries. Thread-safe.</summary>
 /// <remarks>
@@ -16,7 +16,7 @@ namespace BloomCoin.Client.Reading;
 /// <param name="time">The clock.</param>
 /// <param name="permits">The reads that run at a time.</param>
 /// <param name="maxOpen">The reads that are admitted at a time, beside those in reserved places.</param>
-internal sealed class ReadLimiter(TimeProvider time, int permits, int maxOpen = ReadLimiter.MaxOpen) : IDisposable
+public sealed class ReadLimiter(TimeProvider time, int permits, int maxOpen = ReadLimiter.MaxOpen) : IDisposable
 {
     public const string Refusal = "too many long reads are in progress";
 

@@ -1,6 +1,6 @@
-using BloomCoin.Client.Facts;
+using BloomCoin.Web.Facts;
 
-namespace BloomCoin.Client.Tests;
+namespace BloomCoin.Web.Tests;
 
 public sealed class NetworkPrefixTests
 {

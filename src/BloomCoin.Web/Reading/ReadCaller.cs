@@ -1,6 +1,6 @@
 using System.Threading.RateLimiting;
 
-namespace BloomCoin.Client.Reading;
+namespace BloomCoin.Web.Reading;
 
 /// <summary>What a <see cref="ReadLimiter"/> counts for one caller, under its lock.</summary>
 /// <param name="Key">The caller.</param>

@@ -1,7 +1,7 @@
-using BloomCoin.Client.Reading;
+using BloomCoin.Web.Reading;
 using Microsoft.Extensions.Time.Testing;
 
-namespace BloomCoin.Client.Tests;
+namespace BloomCoin.Web.Tests;
 
 public sealed class ReadLimiterTests : IDisposable
 {

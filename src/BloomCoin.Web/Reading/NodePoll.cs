@@ -1,9 +1,8 @@
-using System.Text.Json.Serialization;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
-using BloomCoin.Client.Facts;
+using BloomCoin.Client;
 
-namespace BloomCoin.Client;
+namespace BloomCoin.Web.Reading;
 
 /// <summary>Reads a node's state repeatedly, and queries what seldom changes less often. Not thread-safe.</summary>
 internal sealed class NodePoll(IBloomClient node)
@@ -67,7 +66,7 @@ internal sealed record NodeSnapshot(
     public ChainPace? Pace { get; init; }
 
     /// <summary>The end of the chain, as it was last read.</summary>
-    internal ChainEnd? End { get; init; }
+    public ChainEnd? End { get; init; }
 
     /// <summary>The height of the next block, which is being mined.</summary>
     public int WorkingHeight => Tip.Height + 1;
@@ -76,6 +75,5 @@ internal sealed record NodeSnapshot(
     public MergedPhases? Merge => Round is { Merged.Contributors: > 0 } round ? round.Merged : null;
 
     /// <summary>The merged phases or, if there are none yet, those of the first active miner; otherwise empty.</summary>
-    [JsonIgnore]   // JSON cannot have a span
     public ReadOnlySpan<ushort> Phases => Merge is { } merge ? merge.Quantized : Miners.Count > 0 ? Miners[0].Value.Quantized : [];
 }

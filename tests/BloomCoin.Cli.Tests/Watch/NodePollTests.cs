@@ -1,6 +1,6 @@
-using BloomCoin.Client.Tests.Fakes;
+using BloomCoin.Web.Reading;
 
-namespace BloomCoin.Client.Tests;
+namespace BloomCoin.Cli.Tests.Watch;
 
 public sealed class NodePollTests
 {

@@ -1,9 +1,10 @@
 using System.Threading.RateLimiting;
+using BloomCoin.Client;
 
-namespace BloomCoin.Client.Reading;
+namespace BloomCoin.Web.Reading;
 
 /// <summary>A read that a <see cref="ReadLimiter"/> has admitted. Its owner calls one method at a time.</summary>
-internal sealed class LongRead : IDisposable
+public sealed class LongRead : IReplay
 {
     private const long NotWaiting = long.MinValue;
 
