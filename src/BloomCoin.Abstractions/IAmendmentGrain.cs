@@ -45,11 +45,11 @@ public sealed record AmendmentView(
 {
     /// <summary>The sealers whose votes for the last blocks the node has seen.</summary>
     [Id(5)]
-    public Hash256[]? Voters { get; init; }
+    public Hash256[] Voters { get; init; } = [];
 
     /// <summary>The ids of the proposals that the last adoption has made void.</summary>
     [Id(9)]
-    public Hash256[]? Voided { get; init; }
+    public Hash256[] Voided { get; init; } = [];
 }
 
 /// <summary>The result of an approval.</summary>

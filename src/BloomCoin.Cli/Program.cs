@@ -13,9 +13,14 @@ ITransferView view = redirected
 var context = new CommandContext(view, output, new ErrorOutput(Console.Error))
 {
     Input = Console.IsInputRedirected ? Password.Open(Console.OpenStandardInput()) : Console.In,
-    ReadHidden = Console.IsInputRedirected ? null : HiddenLine.Read,
+    ReadHidden = Console.IsInputRedirected ? null : ReadHidden,
     Screen = redirected || !AnsiConsole.Console.Profile.Capabilities.Ansi ? null : AnsiConsole.Console,
     Lines = redirected ? RedirectedOutput.OpenForLines() : output,
     ReaderExited = redirected ? RedirectedOutput.WatchReader() : CancellationToken.None,
 };
 return await new BloomApp(context).Run(args);
+
+// The prompt writes to standard error. Spectre would refuse it where a variable such as CI is set, although a person types.
+static string ReadHidden() => AnsiConsole
+    .Create(new() { Out = new AnsiConsoleOutput(Console.Error), Enrichment = new() { UseDefaultEnrichers = false } })
+    .Prompt(new TextPrompt<string>("").Secret(mask: null).AllowEmpty());

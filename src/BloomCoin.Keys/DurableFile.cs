@@ -25,6 +25,9 @@ public static partial class DurableFile
         throw Failure("it cannot be locked", error);
     }
 
+    /// <summary>Returns whether another program has locked a file: EWOULDBLOCK of Linux and macOS, or Windows' sharing violation.</summary>
+    public static bool IsLocked(Exception failure) => failure.HResult is 11 or 35 or unchecked((int)0x80070020);
+
     /// <summary>
     /// Creates a file that only its owner can read, and returns when it is on the disk. After a crash it is whole or missing.
     /// </summary>

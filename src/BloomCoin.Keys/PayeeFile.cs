@@ -5,8 +5,8 @@ using BloomCoin.Chain;
 namespace BloomCoin.Keys;
 
 /// <summary>
-/// A table of payees as spreadsheets and other wallets save it: separated by commas, semicolons or tabs, in UTF-8 or UTF-16. A row names
-/// the columns address, amount and reference, which have any order. Without such a row, they have this order.
+/// A table of payees as spreadsheets and other wallets save it: separated by commas, semicolons or tabs, in UTF-8 or in UTF-16 with a byte
+/// order mark. A row names the columns address, amount and reference, which have any order. Without such a row, they have this order.
 /// </summary>
 /// <remarks>
 /// A table is read whole or refused: each row with an address is a payee or a fault, and <see cref="Ignored"/> names all else that the
@@ -20,6 +20,9 @@ public sealed record PayeeFile(IReadOnlyList<Payee> Payees, IReadOnlyList<string
 {
     /// <summary>The longest file, in bytes: about 100 000 payees.</summary>
     public const int MaxLength = 16 * 1024 * 1024;
+
+    /// <summary>It has a byte order mark, because a reader would change to the lenient UTF-8 for a file with one.</summary>
+    private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: true, throwOnInvalidBytes: true);
 
     /// <summary>Says in one sentence what was read from which column; empty if the file is no table of payees.</summary>
     public string Columns { get; init; } = "";
@@ -52,7 +55,15 @@ public sealed record PayeeFile(IReadOnlyList<Payee> Payees, IReadOnlyList<string
             return Unusable("it is a workbook: save the table as CSV");
         try
         {
-            return PayeeTableReader.Read(Decode(content), symbol, choice);
+            using var reader = new StreamReader(new MemoryStream(content.ToArray()), StrictUtf8);
+            var text = reader.ReadToEnd();
+            if (text.Contains('\0'))
+                return Unusable("it has zero bytes, as UTF-16 without a byte order mark has: save it as \"CSV UTF-8\"");
+
+            // For UTF-16, the reader replaces what it cannot decode.
+            if (reader.CurrentEncoding is not UTF8Encoding && text.Contains('\ufffd'))
+                return Unusable("it has damaged letters, or is cut off: save it again as \"CSV UTF-8\"");
+            return PayeeTableReader.Read(text, symbol, choice);
         }
         catch (DecoderFallbackException)
         {
@@ -63,15 +74,4 @@ public sealed record PayeeFile(IReadOnlyList<Payee> Payees, IReadOnlyList<string
     internal static PayeeFile Unusable(string fault) => new([], [fault], []);
 
     internal static PayeeFile Ambiguous(string fault) => Unusable(fault) with { Ambiguities = [fault] };
-
-    private static string Decode(ReadOnlySpan<byte> content)
-    {
-        Encoding encoding = content switch
-        {
-            [0xff, 0xfe, ..] or [not 0, 0, ..] => new UnicodeEncoding(bigEndian: false, byteOrderMark: true, throwOnInvalidBytes: true),
-            [0xfe, 0xff, ..] or [0, not 0, ..] => new UnicodeEncoding(bigEndian: true, byteOrderMark: true, throwOnInvalidBytes: true),
-            _ => new UTF8Encoding(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true),
-        };
-        return encoding.GetString(content).TrimStart('\ufeff');
-    }
 }

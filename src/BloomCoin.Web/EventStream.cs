@@ -11,7 +11,7 @@ namespace BloomCoin.Web;
 /// Sends server-sent events through proxies: nginx collects an answer before it passes it on, unless a header tells it not to, and closes a
 /// connection on which nothing has arrived for 60 s. The stream ends when the client disconnects or the host stops.
 /// </summary>
-/// <remarks>A comment says when the node is not current, and when it is again. Earlier clients would misread a new kind of event.</remarks>
+/// <remarks>A comment says when the node is not current, and when it is again. Clients would misread a new kind of event.</remarks>
 internal sealed class EventStream(IAsyncEnumerable<SseItem<string>> events, TimeProvider time) : IResult
 {
     /// <summary>How long a stream is silent before it gets a heartbeat.</summary>

@@ -123,7 +123,7 @@ public sealed partial class SpecificationTests
         Receiver = NetworkAddress.Read(Address("203.0.113.7:8333")),
         Sender = NetworkAddress.Read(Address("198.51.100.2:8333")),
         Nonce = 0x0123456789abcdef,
-        UserAgent = "/BloomCoin.Orleans:0.2.0/"u8,
+        UserAgent = "/BloomCoin.Example:1.0.0/"u8,
         StartHeight = 2500,
         GenesisHash = Hex(NetworkVectors.GetProperty("network"), "genesis_hash"),
     });

@@ -100,7 +100,7 @@ public static class AmendmentRules
 
     /// <summary>Returns whether a node may adopt the amendment of a valid proof that a peer has sent.</summary>
     /// <remarks>
-    /// The stop block must not lie below the final one, or retired keys could take the network back. Only a node that was of version 0.3.0
+    /// The stop block must not lie below the final one, or retired keys could take the network back. Only a chain that version 0.3.0 has stored
     /// can have gone past it under the same list, by a retry block.
     /// </remarks>
     internal static async Task<bool> MayAdopt(AmendmentProof proof, NetworkDefinition network, FinalityState state, IBlockTree tree) =>

@@ -39,7 +39,7 @@ internal sealed record SealerWait(WaitCause Cause, DateTimeOffset Since)
         : WaitGoal.FinalBlock;
 }
 
-/// <summary>Why a sealer waits. Released silos read these names from the store, so none may be added.</summary>
+/// <summary>Why a sealer waits. The last release reads these names from the store, so none may be added.</summary>
 internal enum WaitCause
 {
     /// <summary>The store has no record of the key, and nothing shows yet that the key was in use.</summary>

@@ -34,7 +34,7 @@ public sealed record CommandContext(ITransferView View, TextWriter Output, TextW
     /// <summary>The symbol of the coins on the node's network. Each answer of the node sets it.</summary>
     public string Symbol { get; set; } = NetworkDefinition.DefaultSymbol;
 
-    /// <summary>Reads a line from the keyboard without showing it; null if the input is redirected.</summary>
+    /// <summary>Reads a line from the keyboard without showing it, and ends the line on the screen; null if the input is redirected.</summary>
     public Func<string>? ReadHidden { get; init; }
 
     /// <summary>Whether a person types the input.</summary>
@@ -53,7 +53,6 @@ public sealed record CommandContext(ITransferView View, TextWriter Output, TextW
         if (ReadHidden is null) return Password.ReadLine(Input);
         Error.Write(question);
         var password = ReadHidden();
-        Error.WriteLine();
         return password.Length > 0 ? password : null;
     }
 

@@ -6,9 +6,6 @@ namespace BloomCoin.Cli.Commands;
 /// <remarks>The lock is on a file of its own, because the written file can be replaced, and others may read it meanwhile.</remarks>
 internal static class WriteLock
 {
-    /// <summary>The error codes for a file that is locked: EAGAIN on Linux and macOS, a sharing violation on Windows.</summary>
-    private const int LinuxInUse = 11, MacInUse = 35, WindowsInUse = unchecked((int)0x80070020);
-
     /// <summary>Runs a command that reads and writes a file, or refuses it if another command is writing that file.</summary>
     public static async Task<int> Run(CommandContext context, string path, Func<Task<int>> command)
     {
@@ -31,7 +28,7 @@ internal static class WriteLock
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            isInUse = failure.HResult is LinuxInUse or MacInUse or WindowsInUse;
+            isInUse = DurableFile.IsLocked(failure);
             return null;
         }
     }

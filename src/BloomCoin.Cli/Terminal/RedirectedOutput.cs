@@ -1,5 +1,5 @@
-using System.Runtime.InteropServices;
 using System.Text;
+using BloomCoin.Node.Hosting;
 
 namespace BloomCoin.Cli.Terminal;
 
@@ -9,16 +9,9 @@ namespace BloomCoin.Cli.Terminal;
 /// <remarks><see cref="Console.Out"/> ignores that the reader of a pipe has exited, and an endless command would never stop.</remarks>
 /// <param name="file">The file descriptor.</param>
 /// <param name="patience">How long a pipe may stay full before the output fails; null for no limit.</param>
-public sealed partial class RedirectedOutput(int file, TimeSpan? patience) : StringWriter
+public sealed class RedirectedOutput(int file, TimeSpan? patience) : StringWriter
 {
-    /// <summary>The largest write that does not block if a pipe has room for any (PIPE_BUF).</summary>
-    private const int MaxWrite = 4096;
-
-    private const int StandardOutput = 1;
-
-    // From <poll.h> and <errno.h>.
-    private const short HasRoom = 4, HasFailed = 8, HasNoReader = 16;
-    private const int Interrupted = 4, Full = 11, FullOnMac = 35, NoReader = 32;
+    private const int StandardOutput = UnixOutput.StandardOutput;
 
     /// <summary>
     /// The limit for commands that run until they are stopped. A container runtime keeps the pipe of a command open when its client has left, and does not read it.
@@ -38,8 +31,7 @@ public sealed partial class RedirectedOutput(int file, TimeSpan? patience) : Str
         var exited = new CancellationTokenSource();
         new Thread(() =>
         {
-            // Linux reports these events unasked, but macOS does not.
-            if ((Wait(StandardOutput, HasNoReader, limit: null) & (HasFailed | HasNoReader)) != 0) exited.Cancel();
+            if (UnixOutput.WaitForNoReader(StandardOutput)) exited.Cancel();
         })
         { IsBackground = true }.Start();
         return exited.Token;
@@ -49,17 +41,15 @@ public sealed partial class RedirectedOutput(int file, TimeSpan? patience) : Str
     /// <exception cref="OutputException">The text could not be written.</exception>
     public override void Flush()
     {
-        var text = Encoding.UTF8.GetBytes(ToString());
+        ReadOnlySpan<byte> text = Encoding.UTF8.GetBytes(ToString());
         GetStringBuilder().Clear();
-        for (var rest = text.AsSpan(); !rest.IsEmpty;)
+        try
         {
-            var written = Write(file, rest, Math.Min(rest.Length, MaxWrite));
-            if (written >= 0) rest = rest[(int)written..];
-            else if (Marshal.GetLastPInvokeError() is var error and not (Interrupted or Full or FullOnMac))
-                throw new OutputException(Marshal.GetPInvokeErrorMessage(error)) { IsUnread = error == NoReader };
-
-            // Waiting here keeps the next write from blocking.
-            if (Wait(file, HasRoom, patience) == 0) throw new OutputException($"nobody has read it for {patience!.Value.TotalMinutes:0} minutes");
+            UnixOutput.Write(file, ref text, patience);
+        }
+        catch (IOException failure)
+        {
+            throw new OutputException(failure.Message) { IsUnread = failure.HResult == UnixOutput.NoReader };
         }
     }
 
@@ -67,30 +57,6 @@ public sealed partial class RedirectedOutput(int file, TimeSpan? patience) : Str
     {
         Flush();
         return Task.CompletedTask;
-    }
-
-    /// <summary>Waits until one of the events or an error occurs. Returns what has occurred, and 0 at the limit.</summary>
-    private static short Wait(int file, short events, TimeSpan? limit)
-    {
-        var output = new PolledFile { File = file, Events = events };
-        int count;
-        do count = Poll(ref output, 1, (int?)limit?.TotalMilliseconds ?? -1);
-        while (count < 0 && Marshal.GetLastPInvokeError() == Interrupted);
-        return output.Occurred;
-    }
-
-    [LibraryImport("libc", EntryPoint = "write", SetLastError = true)]
-    private static partial nint Write(int file, ReadOnlySpan<byte> bytes, nint count);
-
-    [LibraryImport("libc", EntryPoint = "poll", SetLastError = true)]
-    private static partial int Poll(ref PolledFile files, nuint count, int milliseconds);
-
-    [StructLayout(LayoutKind.Sequential)]
-    private struct PolledFile
-    {
-        public int File;
-        public short Events;
-        public short Occurred;
     }
 }
 

@@ -25,7 +25,7 @@ internal sealed class SessionHost(
 
     /// <summary>
     /// Runs the session of a connection that this node opened. On a private network it begins with TLS. Elsewhere it begins plain, because
-    /// an older node would take TLS for a violation, and is replaced by an encrypted one if the peer offers that (spec/members 2).
+    /// a node without TLS would take it for a violation, and is replaced by an encrypted one if the peer offers that (spec/members 2).
     /// </summary>
     /// <param name="socket">The connected socket.</param>
     /// <param name="isFeeler">True to end the connection after the handshake, without reporting it.</param>

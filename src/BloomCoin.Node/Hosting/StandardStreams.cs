@@ -1,18 +1,8 @@
-using System.Runtime.InteropServices;
-
 namespace BloomCoin.Node.Hosting;
 
 /// <summary>Writes to standard output or standard error, and reports a reader that has ended.</summary>
-/// <remarks>
-/// <see cref="Console"/> takes a write to a broken pipe for a success. A <see cref="FileStream"/> keeps a position of its own, and so would
-/// overwrite what others write to the same file.
-/// </remarks>
-internal static partial class StandardStreams
+internal static class StandardStreams
 {
-    private const int Output = 1, Error = 2, Interrupted = 4, Writable = 4, Forever = -1;
-
-    private static readonly int WouldBlock = OperatingSystem.IsLinux() ? 11 : 35;
-
     private static bool _bypassesConsole;
 
     /// <summary>Whether a stream ends within a line, as after a write to a full disk. Only the log's thread writes.</summary>
@@ -30,28 +20,16 @@ internal static partial class StandardStreams
             return;
         }
 
-        var stream = new PollEntry { Descriptor = isError ? Error : Output, Wanted = Writable };
         ref var isCut = ref isError ? ref _isErrorCut : ref _isOutputCut;
-        for (ReadOnlySpan<byte> rest = Console.OutputEncoding.GetBytes(isCut ? $"\n{text}" : text); !rest.IsEmpty;)
+        var bytes = Console.OutputEncoding.GetBytes(isCut ? $"\n{text}" : text);
+        ReadOnlySpan<byte> rest = bytes;
+        try
         {
-            var (written, error) = ((int)Write(stream.Descriptor, rest, (nuint)rest.Length), Marshal.GetLastPInvokeError());
-            if (written > 0) isCut = rest[written - 1] != '\n';
-            if (written >= 0) rest = rest[written..];
-            else if (error == WouldBlock) _ = Poll(ref stream, 1, Forever);
-            else if (error != Interrupted) throw new IOException(Marshal.GetPInvokeErrorMessage(error));
+            UnixOutput.Write(isError ? UnixOutput.StandardError : UnixOutput.StandardOutput, ref rest, timeout: null);
         }
-    }
-
-    [LibraryImport("libc", EntryPoint = "write", SetLastError = true)]
-    private static partial nint Write(int descriptor, ReadOnlySpan<byte> bytes, nuint count);
-
-    [LibraryImport("libc", EntryPoint = "poll")]
-    private static partial int Poll(ref PollEntry entries, nuint count, int timeout);
-
-    [StructLayout(LayoutKind.Sequential)]
-    private struct PollEntry
-    {
-        public int Descriptor;
-        public short Wanted, Occurred;
+        finally
+        {
+            if (rest.Length < bytes.Length) isCut = bytes[^(rest.Length + 1)] != '\n';
+        }
     }
 }

@@ -96,7 +96,9 @@ public sealed class TransactionInbox(IRelayContext context, ITransactionHost hos
         span?.SetTag("bloom.transactions", batch.Count);
         try
         {
-            var source = batch.TrueForAll(arrival => arrival.Peer == batch[0].Peer) ? batch[0].Peer.Connection : Guid.Empty;
+            var source = batch.TrueForAll(arrival => arrival.Peer == batch[0].Peer)
+                ? batch[0].Peer.Connection
+                : TransactionNews.SeveralConnections;
             var transactions = TransactionBatch.Of(batch.Select(arrival => arrival.Transaction.Bytes));
             var report = await host.Submit(transactions with { Senders = FindSenders(batch) }, source);
             foreach (var (arrival, verdict) in batch.Zip(report.Verdicts))

@@ -31,7 +31,7 @@ internal sealed class TokenAuthentication(AccessTokens tokens) : IAuthentication
         return Task.FromResult(AuthenticateResult.Success(new AuthenticationTicket(caller, Scheme)));
     }
 
-    /// <summary>Refuses a caller without a valid token. The API of an open node answers 403, which released clients expect.</summary>
+    /// <summary>Refuses a caller without a valid token. The API of an open node answers 403, which clients expect.</summary>
     public Task ChallengeAsync(AuthenticationProperties? properties)
     {
         if (IsDashboard) return RefuseDashboard();

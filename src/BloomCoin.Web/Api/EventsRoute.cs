@@ -104,7 +104,7 @@ internal static class EventsRoute
         context.Request.Headers[LastEvent].FirstOrDefault() is { Length: > 0 } last ? last : after;
 
     /// <summary>
-    /// Returns whether the reader is a library for server-sent events. Released wallets, which take all data for a payment, name no type.
+    /// Returns whether the reader is a library for server-sent events. Wallets, which take all data for a payment, name no type.
     /// </summary>
     private static bool IsEventSource(HttpContext context) =>
         context.Request.Headers.Accept.ToString().Contains("text/event-stream", StringComparison.OrdinalIgnoreCase);

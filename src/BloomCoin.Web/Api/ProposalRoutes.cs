@@ -77,7 +77,7 @@ internal static class ProposalRoutes
         return new ProposalsFacts([.. view.Open.Select(proposal => Describe(proposal, needed))], view.Key?.ToString(), view.Obstacle)
         {
             Voided = view.Voided is [_, ..] ids ? Array.ConvertAll(ids, id => id.ToString()) : null,
-            Voters = view.Voters?.Select(key => key.ToString()).ToList(),
+            Voters = view.Voters.Select(key => key.ToString()).ToList(),
         };
     }
 

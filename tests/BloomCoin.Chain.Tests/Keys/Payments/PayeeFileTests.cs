@@ -19,6 +19,26 @@ public sealed class PayeeFileTests
         { "links and the name of the coin", Utf8($"address;amount;reference\nbloom:{Alice}?amount=12.5;;Miete, Müller\n{Bob};1 BLOOM;\n") },
     };
 
+    private static string Accented => $"address;amount;reference\n{Alice};1;Müller";
+
+    public static TheoryData<byte[], string> Undecodable => new()
+    {
+        { [.. Encoding.UTF8.Preamble, .. Encoding.Latin1.GetBytes(Accented)], "its letters are not in UTF-8" },
+        { Encoding.UTF8.GetBytes(Accented)[..^5], "its letters are not in UTF-8" },
+        { Encoding.Unicode.GetBytes($"{Alice};1"), "UTF-16 without a byte order mark" },
+        { Encoding.BigEndianUnicode.GetBytes($"{Alice};1"), "UTF-16 without a byte order mark" },
+        { Encoding.Unicode.GetBytes($"\ufeff{Accented}")[..^1], "damaged letters, or is cut off" },
+        { [.. Encoding.Unicode.GetBytes($"\ufeff{Accented}"), 0x00, 0xd8, 0x41, 0x00], "damaged letters, or is cut off" },
+    };
+
+    [Theory, MemberData(nameof(Undecodable))]
+    public void Bytes_that_are_no_text_pay_nobody_and_the_fault_names_the_cause(byte[] content, string cause)
+    {
+        var file = PayeeFile.Read(content);
+        Assert.Contains(cause, Assert.Single(file.Faults), StringComparison.Ordinal);
+        Assert.Empty(file.Payees);
+    }
+
     [Theory, MemberData(nameof(Saved))]
     public void A_table_is_read_as_spreadsheets_save_it(string how, byte[] content)
     {
