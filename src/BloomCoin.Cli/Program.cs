@@ -20,7 +20,12 @@ var context = new CommandContext(view, output, new ErrorOutput(Console.Error))
 };
 return await new BloomApp(context).Run(args);
 
-// The prompt writes to standard error. Spectre would refuse it where a variable such as CI is set, although a person types.
+// A person types, although the output may be redirected or a variable such as CI may be set.
 static string ReadHidden() => AnsiConsole
-    .Create(new() { Out = new AnsiConsoleOutput(Console.Error), Enrichment = new() { UseDefaultEnrichers = false } })
+    .Create(new()
+    {
+        Out = new AnsiConsoleOutput(Console.Error),
+        Interactive = InteractionSupport.Yes,
+        Enrichment = new() { UseDefaultEnrichers = false },
+    })
     .Prompt(new TextPrompt<string>("").Secret(mask: null).AllowEmpty());

@@ -57,6 +57,7 @@ internal sealed class NodeServer : IDisposable
         // The clock stands still, so that no service queries the node by itself: only the requests of a test do.
         builder.Services.AddSingleton<TimeProvider>(new FakeTimeProvider(TimeProvider.System.GetUtcNow()));
         builder.Services.AddSingleton(network ?? ChainParameters.Devnet).AddSingleton(node);
+        if (node is ISealerClient sealer) builder.Services.AddSingleton(sealer);
         var web = new WebSettings(
             IsLoopback: true, token, [.. (trustedProxies ?? []).Select(proxy => IPNetwork.Parse(proxy))], hasDashboard, requestsPerSecond);
         if (!OperatingSystem.IsLinux()) web = web with { IsFromOwnUser = _ => true };   // what Linux answers for this process
@@ -67,7 +68,7 @@ internal sealed class NodeServer : IDisposable
         builder.Services.AddHealthChecks().AddCheck("test", () => reasons?.Invoke() is { Length: > 0 } why ? HealthCheckResult.Degraded(why) : HealthCheckResult.Healthy());
         var application = builder.Build();
 
-        // A wait would never end on that clock. So this server ignores the parameter, as version 0.6.0 does.
+        // A wait would never end on that clock. So this server ignores the parameter.
         application.Use((context, next) =>
         {
             if (context.Request.Query.ContainsKey("wait")) context.Request.QueryString = default;

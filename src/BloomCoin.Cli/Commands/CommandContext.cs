@@ -51,7 +51,7 @@ public sealed record CommandContext(ITransferView View, TextWriter Output, TextW
     public string? AskPassword(string question)
     {
         if (ReadHidden is null) return Password.ReadLine(Input);
-        Error.Write(question);
+        Error.Write(question.TrimEnd());   // the prompt adds a blank
         var password = ReadHidden();
         return password.Length > 0 ? password : null;
     }

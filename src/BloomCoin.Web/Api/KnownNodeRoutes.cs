@@ -18,7 +18,7 @@ internal static class KnownNodeRoutes
             .ProducesProblem(StatusCodes.Status404NotFound);
     }
 
-    private static async Task<KnownNodesFacts> List([FromServices] SealerClient sealer, CancellationToken cancellation)
+    private static async Task<KnownNodesFacts> List([FromServices] ISealerClient sealer, CancellationToken cancellation)
     {
         var (nodes, isFull) = await sealer.ListKnownNodes(cancellation);
         var facts = nodes.Select(node => new KnownNodeFacts(
@@ -29,7 +29,7 @@ internal static class KnownNodeRoutes
     }
 
     private static async Task<Results<Ok<ForgottenFacts>, ProblemHttpResult>> Forget(
-        [FromServices] SealerClient sealer,
+        [FromServices] ISealerClient sealer,
         [Description("A node's name, ID or key, or an IP address.")] string node, CancellationToken cancellation)
     {
         var report = await sealer.ForgetNodes(Uri.UnescapeDataString(node), cancellation);

@@ -19,11 +19,11 @@ internal static class ResumeRoute
             .ProducesProblem(StatusCodes.Status404NotFound);
     }
 
-    private static async Task<ResumedFacts> Resume([FromServices] SealerClient sealer, CancellationToken cancellation) =>
+    private static async Task<ResumedFacts> Resume([FromServices] ISealerClient sealer, CancellationToken cancellation) =>
         new(await sealer.Resume(cancellation));
 
     private static async Task<Results<Ok<LostFacts>, ProblemHttpResult>> DeclareLost(
-        [FromServices] SealerClient sealer,
+        [FromServices] ISealerClient sealer,
         [Description("The node's address or key, as the status shows it.")] string node,
         [Description("Whether node is an IP address, and stands for all its absent nodes.")] bool? all, CancellationToken cancellation)
     {

@@ -4,7 +4,7 @@ using BloomCoin.Chain.Amendments;
 namespace BloomCoin.Client.Tests.Fakes;
 
 /// <summary>One open proposal, which the test sets, scores, and a sealer that gives up every node.</summary>
-internal sealed partial class FakeNode
+internal sealed partial class FakeNode : ISealerClient
 {
     public AmendmentView? Amendments { get; set; }
 
@@ -17,6 +17,8 @@ internal sealed partial class FakeNode
     public Task<LostReport> DeclareLost(string node, CancellationToken cancellation = default) => Reply(new LostReport(true, []));
 
     public Task<KnownNodeList> ListKnownNodes(CancellationToken cancellation = default) => Reply(new KnownNodeList([], IsFull: false));
+
+    Task<LostReport> ISealerClient.DeclareAllLost(string host, CancellationToken cancellation) => throw new NotSupportedException();
 
     public Task<ForgetReport> ForgetNodes(string name, CancellationToken cancellation = default) => Reply(new ForgetReport([name], null));
 

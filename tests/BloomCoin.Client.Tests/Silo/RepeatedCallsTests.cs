@@ -22,7 +22,7 @@ public sealed class RepeatedCallsTests
         var node = connection.Node;
         await using var ofSilo = new ServiceCollection().AddSingleton(node.GetGrainFactory()).AddSingleton(TimeProvider.System)
             .AddBloomCoinSiloClient().BuildServiceProvider();
-        var sealer = ofSilo.GetRequiredService<SealerClient>();
+        var sealer = ofSilo.GetRequiredService<ISealerClient>();
         _node.Events.Add(new AddressUnbanned("203.0.113.7"));
         var transaction = TestBlocks.Spend(TestBlocks.Somewhere(1), 1, TestBlocks.Bob);
         var amendment = Proposing.Draft(_node.Best[0], _node.Best[0], new() { FeeRate = 1 }, DateTimeOffset.UnixEpoch);
@@ -51,7 +51,7 @@ public sealed class RepeatedCallsTests
             () => node.Reputation.Unban("203.0.113.7"), () => sealer.ForgetNodes("203.0.113.7", default),
         ];
         const int OfOrleans = 1;   // Silos.List calls a grain of Orleans
-        var methods = Parts().Append(typeof(SealerClient)).Sum(part => part.GetMethods().Count(method => method.DeclaringType == part));
+        var methods = Parts().Append(typeof(ISealerClient)).Sum(part => part.GetMethods().Length);
         Assert.Equal(methods, calls.Length + once.Length + OfOrleans);   // every method is listed above
 
         foreach (var call in calls)
