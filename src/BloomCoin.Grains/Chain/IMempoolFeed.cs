@@ -1,8 +1,9 @@
 using BloomCoin.Abstractions;
+using BloomCoin.Chain;
 
 namespace BloomCoin.Grains.Chain;
 
-/// <summary>What other grains wait for at the Mempool grain. Key: 0.</summary>
+/// <summary>What other grains ask of the Mempool grain. Key: 0.</summary>
 [Alias("mempool.feed.v1"), SilosOnly]
 internal interface IMempoolFeed : IGrainWithIntegerKey
 {
@@ -17,4 +18,8 @@ internal interface IMempoolFeed : IGrainWithIntegerKey
     /// <summary>Returns when the pool has followed all blocks that are stored now.</summary>
     [Alias("follow")]
     Task FollowStore();
+
+    /// <summary>Returns the pending transactions that claim some of these names for a payer.</summary>
+    [Alias("claims")]
+    Task<FoundClaim[]> FindClaims(Hash256 payer, UInt128[] names);
 }

@@ -21,8 +21,7 @@ namespace BloomCoin.Grains.Chain;
 /// because the mempool decides itself whose turn it is.
 /// </remarks>
 [OnCompute, KeepAlive, Reentrant]
-internal sealed class MempoolGrain
-    : Grain, IMempoolGrain, IMempoolFeed, IPendingClaims, IMempoolView, IMempoolHost, ILocalPool, IDisposable
+internal sealed class MempoolGrain : Grain, IMempoolGrain, IMempoolFeed, IMempoolView, IMempoolHost, ILocalPool, IDisposable
 {
     /// <summary>The longest wait for work. It bounds the delay after a lost notification, and that of a deactivation.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
