@@ -49,7 +49,7 @@ public sealed class RedirectedOutput(int file, TimeSpan? patience) : StringWrite
         }
         catch (IOException failure)
         {
-            throw new OutputException(failure.Message) { IsUnread = failure.HResult == UnixOutput.NoReader };
+            throw new OutputException(failure.Message, failure) { IsUnread = failure.HResult == UnixOutput.NoReader };
         }
     }
 

@@ -34,7 +34,7 @@ internal sealed partial class PostgreSqlChainStore
             nameof(FindBalance), address, (addresses, end) => source.Run(db => FindBalances(db, addresses), end), cancellation);
 
     /// <remarks>One statement for all, because starting it costs PostgreSQL several times as much as finding one balance.</remarks>
-    private async Task<AddressBalance?[]> FindBalances(StoreSession db, IReadOnlyList<Hash256> addresses)
+    private static async Task<AddressBalance?[]> FindBalances(StoreSession db, IReadOnlyList<Hash256> addresses)
     {
         await using var batch = BatchOf(db);
         Add(batch, PostgreSqlLayout.UseIndexes);

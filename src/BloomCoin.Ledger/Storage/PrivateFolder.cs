@@ -28,7 +28,8 @@ internal static class PrivateFolder
             {
                 // The sticky bit marks a folder for all users, such as /tmp.
                 var mode = File.GetUnixFileMode(entry.FullName);
-                if ((mode & Others) != 0 && !mode.HasFlag(UnixFileMode.StickyBit)) File.SetUnixFileMode(entry.FullName, mode & ~Others);
+                if ((mode & Others) != UnixFileMode.None && !mode.HasFlag(UnixFileMode.StickyBit))
+                    File.SetUnixFileMode(entry.FullName, mode & ~Others);
             }
             catch (Exception exception) when (exception is UnauthorizedAccessException or IOException)
             {
