@@ -152,19 +152,26 @@ public sealed class PendingTransactionsTests : IDisposable
             return Task.FromResult(new TransactionAnswer(TransactionBatch.Of(found), txids.Count, []));
         }
 
-        public Task<Hash256[]> FindPaying(Hash256 address, CancellationToken cancellation) => throw new NotSupportedException();
+        public Task<Hash256[]> FindPaying(Hash256 address, CancellationToken cancellation = default) =>
+            throw new NotSupportedException();
 
-        public Task<ChainEnd> GetEnd(CancellationToken cancellation) => throw new NotSupportedException();
+        public Task<ChainEnd> GetEnd(CancellationToken cancellation = default) =>
+            throw new NotSupportedException();
 
-        public Task<FoundTransaction?> FindTransaction(Hash256 txid, CancellationToken cancellation) => throw new NotSupportedException();
+        public Task<FoundTransaction?> FindTransaction(Hash256 txid, CancellationToken cancellation = default) =>
+            throw new NotSupportedException();
 
-        public Task<VoteSet?> FindCommits(int height, CancellationToken cancellation) => throw new NotSupportedException();
+        public Task<VoteSet?> FindCommits(int height, CancellationToken cancellation = default) =>
+            throw new NotSupportedException();
 
-        public Task<ReceiptVotes?> FindReceiptVotes(int height, CancellationToken cancellation) => throw new NotSupportedException();
+        public Task<ReceiptVotes?> FindReceiptVotes(int height, CancellationToken cancellation = default) =>
+            throw new NotSupportedException();
 
-        public Task<ApprovalReport> Approve(Amendment amendment, CancellationToken cancellation) => throw new NotSupportedException();
+        public Task<ApprovalReport> Approve(Amendment amendment, CancellationToken cancellation = default) =>
+            throw new NotSupportedException();
 
-        public Task<AmendmentView> GetAmendments(CancellationToken cancellation) => throw new NotSupportedException();
+        public Task<AmendmentView> GetAmendments(CancellationToken cancellation = default) =>
+            throw new NotSupportedException();
 
         public Task<FoundClaim[]> FindClaims(Hash256 payer, UInt128[] names, CancellationToken cancellation = default) =>
             throw new NotSupportedException();

@@ -12,21 +12,21 @@ public interface ISealerClient
     /// Ends the wait of a sealer that may have forgotten votes of its own, and returns whether it was waiting. If it has forgotten some,
     /// final blocks can be undone: use it only when all sealers were restored, or the others are lost.
     /// </summary>
-    Task<bool> Resume(CancellationToken cancellation);
+    Task<bool> Resume(CancellationToken cancellation = default);
 
     /// <summary>
     /// Lets such a sealer stop waiting for one node, which its condition names. Final blocks that exist only on that node can be undone.
     /// </summary>
-    Task<LostReport> DeclareLost(string node, CancellationToken cancellation);
+    Task<LostReport> DeclareLost(string node, CancellationToken cancellation = default);
 
     /// <summary>Does the same for all absent nodes of an IP address, except configured peers and seeds.</summary>
-    Task<LostReport> DeclareAllLost(string host, CancellationToken cancellation);
+    Task<LostReport> DeclareAllLost(string host, CancellationToken cancellation = default);
 
     /// <summary>Returns the nodes for which a sealer on this node's database would wait after a restore.</summary>
-    Task<KnownNodeList> ListKnownNodes(CancellationToken cancellation);
+    Task<KnownNodeList> ListKnownNodes(CancellationToken cancellation = default);
 
     /// <summary>Drops the absent nodes with a name, ID, key or IP address from that list. A sealer that waits refuses.</summary>
-    Task<ForgetReport> ForgetNodes(string name, CancellationToken cancellation);
+    Task<ForgetReport> ForgetNodes(string name, CancellationToken cancellation = default);
 }
 
 /// <inheritdoc cref="ISealerClient"/>
@@ -34,18 +34,18 @@ internal sealed class SealerClient(IGrainFactory grains, NodeCalls calls) : ISea
 {
     private IFinalityGrain Finality => grains.GetGrain<IFinalityGrain>(0);
 
-    public Task<bool> Resume(CancellationToken cancellation) =>
+    public Task<bool> Resume(CancellationToken cancellation = default) =>
         calls.Retry(() => Finality.Resume(), cancellation);
 
-    public Task<LostReport> DeclareLost(string node, CancellationToken cancellation) =>
+    public Task<LostReport> DeclareLost(string node, CancellationToken cancellation = default) =>
         calls.Retry(() => Finality.DeclareLost(node), cancellation);
 
-    public Task<LostReport> DeclareAllLost(string host, CancellationToken cancellation) =>
+    public Task<LostReport> DeclareAllLost(string host, CancellationToken cancellation = default) =>
         calls.Retry(() => Finality.DeclareAllLost(host), cancellation);
 
-    public Task<KnownNodeList> ListKnownNodes(CancellationToken cancellation) =>
+    public Task<KnownNodeList> ListKnownNodes(CancellationToken cancellation = default) =>
         calls.Retry(() => Finality.ListKnownNodes(), cancellation);
 
-    public Task<ForgetReport> ForgetNodes(string name, CancellationToken cancellation) =>
+    public Task<ForgetReport> ForgetNodes(string name, CancellationToken cancellation = default) =>
         calls.Once(() => Finality.ForgetNodes(name), cancellation);
 }
