@@ -37,6 +37,7 @@ public sealed class RepeatedCallsTests
             () => sealer.DeclareAllLost("203.0.113.7", default), () => sealer.ListKnownNodes(default),
             () => node.Ledger.GetBalance(TestBlocks.Bob), () => node.Ledger.GetUnspent(TestBlocks.Bob, null, 1), () => node.Ledger.GetSupply(),
             () => node.Ledger.GetAvailable(TestBlocks.Bob), () => node.Ledger.FindOutputs([]), () => node.Ledger.GetHistory(TestBlocks.Bob, null, 1), () => node.Ledger.ListPayments(0, 1, 1),
+            () => node.Ledger.FindClaims(TestBlocks.Bob, []), () => node.Ledger.GetOrderFunds(TestBlocks.Bob, []),
             () => node.Transactions.Submit(TransactionBatch.Of([transaction.Bytes])),
             () => node.Mempool.List(1), () => node.Mempool.Find([transaction.Id], 1),
             () => node.Mempool.FindSpent([]), () => node.Mempool.FindContested([]), () => node.Mempool.FindPaying(TestBlocks.Bob), () => node.Phases.GetRound(), () => node.Phases.GetMerged(), () => node.Miners.GetState(0), () => node.Sync.GetStatus(), () => node.Addresses.List(0, 1),
