@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Peering.Protocol;
 
@@ -45,7 +44,8 @@ public sealed class NodeTests
             Assert.Contains("orleans_", await first.Metrics(), StringComparison.Ordinal);
 
             // The node stores the score of this peer when it stops.
-            using (var intruder = new TcpClient("127.0.0.1", first.Ports.Gateway)) await intruder.GetStream().WriteAsync(new byte[100]);
+            using var intruder = await Stranger.Establish(first.Ports.Gateway);
+            await intruder.Send(new byte[100], TestContext.Current.CancellationToken);
             await Shows(first, "bloom_peer_events", "event=\"ProtocolViolation\"");
             await StopsGracefully(first);
         }

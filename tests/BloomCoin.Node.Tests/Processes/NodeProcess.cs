@@ -101,6 +101,8 @@ internal sealed record NodeSettings(NodeStore Store, string Network = "mainnet",
 
     private const string Current = "BloomCoin.Node";
 
+    public bool HasClientToken { get; init; } = true;
+
     /// <summary>The program to run; the current version by default.</summary>
     public string Program { get; init; } = Current;
 
@@ -136,7 +138,7 @@ internal sealed record NodeSettings(NodeStore Store, string Network = "mainnet",
         "--Bloom:Gateway:BandwidthLimit=0",   // no limit, because tests transfer whole chains; other tests cover the limit
         RoundsPerSecond is { } pace ? $"--Bloom:Mining:RoundsPerSecond={pace}" : "--Bloom:Mining:Enabled=false",
         .. NamesSlowParts || Program != Current ? Array.Empty<string>() : ["--Bloom:SlowAfterMs=0"],
-        .. Program != Current ? Array.Empty<string>()
+        .. Program != Current || !HasClientToken ? Array.Empty<string>()
             : [$"--Bloom:Http:Tokens:tests:Token={ClientToken}", "--Bloom:Http:Tokens:tests:Rights=operate"],
         .. More,
         .. Store.Arguments,

@@ -88,7 +88,8 @@ public sealed class DashboardTests(ApiNode api, PostgreSqlServer server)
     public async Task Without_a_token_the_dashboard_is_closed_to_other_machines()
     {
         using var store = NodeStore.Sqlite();
-        await using var node = await HostedNode.Start(WithDashboard(store), NodePorts.Free() with { HttpAddress = "0.0.0.0" });
+        await using var node =
+            await HostedNode.Start(WithDashboard(store) with { HasClientToken = false }, NodePorts.Free() with { HttpAddress = "0.0.0.0" });
         var answer = await Get(node, "/dashboard/");
         Assert.Equal(HttpStatusCode.Forbidden, answer.StatusCode);
         Assert.Contains("Bloom:Http:Token is not set", await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken), StringComparison.Ordinal);
