@@ -360,6 +360,11 @@ public enum ConditionKind
     /// <remarks>Check the link to that peer, and ask its operator to run <c>bloom status</c>.</remarks>
     // Tests: SlowPartsTests.
     PeerSlow = 62,
+
+    /// <summary>The silo has a key, but neither seals nor votes, because <c>Bloom:Mining:Enabled</c> is false.</summary>
+    /// <remarks>Remove that setting, or on a standby remove <c>Bloom:Mining:KeyFile</c>. Then restart the silo.</remarks>
+    // Tests: IneffectiveSettingsTests.
+    SealingDisabled = 70,
 }
 
 /// <summary>What follows from a condition.</summary>

@@ -6,6 +6,9 @@ namespace BloomCoin.Node.Configuration;
 /// <summary>Finds the settings to warn of: ignored ones, and those that another one overrules, which can be intended.</summary>
 internal static class IneffectiveSettings
 {
+    /// <summary>A key that the operator has switched off.</summary>
+    public static readonly (string Setting, string Consequence) DisabledKey = (KeyFile, $"does not seal: {Enabled} is false");
+
     private const string Provider = $"{StorageOptions.Section}:{nameof(StorageOptions.Provider)}";
     private const string ConnectionString = $"{StorageOptions.Section}:{nameof(StorageOptions.ConnectionString)}";
     private const string Enabled = $"{MiningOptions.Section}:{nameof(MiningOptions.Enabled)}";
@@ -25,7 +28,7 @@ internal static class IneffectiveSettings
         var mining = configuration.Bind<MiningOptions>(MiningOptions.Section);
         if (mining.KeyFile is null || !configuration.Bind<NodeOptions>(NodeOptions.Section).Roles.HasFlag(SiloRoles.Compute)) yield break;
         if (network.Definition is null) yield return (KeyFile, $"does not seal: {network.Name} can only be followed");
-        else if (mining.Enabled == false) yield return (KeyFile, $"does not seal: {Enabled} is false");
+        else if (mining.Enabled == false) yield return DisabledKey;
     }
 
     /// <summary>Finds OpenTelemetry's own variables for the address and the protocol, unless they agree with the node's settings.</summary>

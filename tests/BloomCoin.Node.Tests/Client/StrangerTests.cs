@@ -99,7 +99,7 @@ public sealed class StrangerTests(PostgreSqlServer server)
         using var stored = X509CertificateLoader.LoadPkcs12((byte[])(await query.ExecuteScalarAsync())!, password: null);
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using var imitation = new CertificateRequest(stored.SubjectName, key, HashAlgorithmName.SHA256)
-            .CreateSelfSigned(stored.NotBefore, stored.NotAfter);
+            .CreateSelfSigned(new DateTimeOffset(stored.NotBefore), new DateTimeOffset(stored.NotAfter));
 
         Assert.True(await IsGreeted(cluster.Gateway, Showing(stored)));
         Assert.False(await IsGreeted(cluster.Gateway, Showing(imitation)));
@@ -149,7 +149,15 @@ public sealed class StrangerTests(PostgreSqlServer server)
     private static async Task<bool> IsGreeted(TestNode node, SslClientAuthenticationOptions? handshake)
     {
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        await socket.ConnectAsync(IPAddress.Loopback, node.Ports.Silo);
+        try
+        {
+            await socket.ConnectAsync(IPAddress.Loopback, node.Ports.Silo);
+        }
+        catch (SocketException reset) when (reset.SocketErrorCode is SocketError.ConnectionReset or SocketError.Shutdown)
+        {
+            return false;   // the node has closed the connection before the client noticed that it was open
+        }
+
         await using var plain = new NetworkStream(socket);
         await using var tls = new SslStream(plain);
         using var deadline = new CancellationTokenSource(Eventually.Limit, TimeProvider.System);

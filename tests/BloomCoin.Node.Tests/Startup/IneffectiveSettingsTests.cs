@@ -64,6 +64,16 @@ public sealed class IneffectiveSettingsTests
         Assert.False(node.Process.Says("secret"));
     }
 
+    [Fact, UnsupportedOSPlatform("windows")]
+    public async Task The_status_names_the_setting_that_keeps_a_sealer_from_sealing()
+    {
+        using var network = new OwnNetwork(sealers: 1);
+        using var store = NodeStore.Sqlite();
+        await using var node = await HostedNode.Start(network.Sealer(0, store) with { RoundsPerSecond = null });
+
+        await Eventually.Passes(async () => Assert.Contains("Bloom:Mining:Enabled is false", (await Bloom.Run(node, "status")).Line));
+    }
+
     [Theory, InlineData(0, "--migrate"), InlineData(0, "--compact"), InlineData(2, "--restore", "missing.backup")]
     public async Task A_command_warns_first(int code, params string[] command)
     {
