@@ -16,9 +16,11 @@ internal sealed class LedgerStatements(string isOwned = "address = @address", st
         """;
 
     /// <summary>For <see cref="ICoinStore.FindOldest"/>. Only a complete history shows that the address has not paid.</summary>
+    /// <remarks>Without MATERIALIZED, PostgreSQL would avoid the sort by reading all transactions in the order of their heights.</remarks>
     public string SelectOldest { get; } = $"""
-        {preface}SELECT txid, position, amount, height, is_coinbase FROM coin
-        WHERE {isOwned} AND spent_height IS NULL AND amount > 0 AND height <= @final AND (SELECT indexed = hash FROM tip)
+        {preface}WITH owned AS MATERIALIZED (
+            SELECT txid, position, amount, height, is_coinbase FROM coin WHERE {isOwned} AND spent_height IS NULL AND amount > 0)
+        SELECT * FROM owned WHERE height <= @final AND (SELECT indexed = hash FROM tip)
             AND NOT EXISTS (SELECT 1 FROM history WHERE {isOwned} AND height > @final AND sent > 0)
         ORDER BY height, txid, position LIMIT 1
         """;
