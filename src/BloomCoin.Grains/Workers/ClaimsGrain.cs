@@ -46,7 +46,7 @@ internal sealed class ClaimsGrain(IChainStore chain, ICoinStore coins, IVoteStor
 
         // Every block that can still be added lies above the final one.
         if (parameters.Rules.HasClaims(final + 1)) return new OrderFunds(funds, await FindClaims(payer, names));
-        var oldest = await FindOldest(payer, final, funds.Height);
+        var oldest = await FindOldest(payer, final);
         return new OrderFunds(funds, await FindClaims(payer, names)) { MustSpend = oldest, MustWait = oldest is null };
     }
 
@@ -67,11 +67,10 @@ internal sealed class ClaimsGrain(IChainStore chain, ICoinStore coins, IVoteStor
     }
 
     /// <summary>Returns the oldest output of a payer at a final height; null if it has none, or if it cannot spend that now.</summary>
-    private async Task<AvailableOutput?> FindOldest(Hash256 payer, int final, int tip)
+    private async Task<AvailableOutput?> FindOldest(Hash256 payer, int final)
     {
         using var end = new CancellationTokenSource(QueryTimeout, time);
         if (await coins.FindOldest(payer, final, end.Token) is not { } oldest) return null;
-        if (oldest.IsCoinbase && tip + 1 - oldest.Height < Constants.CoinbaseMaturity) return null;
         var isSpent = (await GrainFactory.GetGrain<IMempoolGrain>(0).FindSpent([oldest.Output]))[0];
         return isSpent ? null : new AvailableOutput(oldest.Output, oldest.Amount, IsPending: false);
     }

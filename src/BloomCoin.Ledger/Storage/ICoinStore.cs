@@ -23,7 +23,7 @@ public interface ICoinStore
     Task<IReadOnlyList<StoredClaim>> FindClaimants(IReadOnlyList<PayerClaim> claims, CancellationToken cancellation = default);
 
     /// <summary>
-    /// Returns the oldest output with an amount that an address had at a final height (spec/chain 4.5). Reads all its unspent outputs.
+    /// Returns the oldest output that an address could spend after a final height (spec/chain 4.5). Reads all its unspent outputs.
     /// Null if it had none, or if it may have spent any since.
     /// </summary>
     Task<Unspent?> FindOldest(Hash256 address, int final, CancellationToken cancellation = default);

@@ -49,6 +49,15 @@ public sealed class DamageTests(PostgreSqlServer server)
         var file = Path.Combine(store.Directory, "good.dump");
         await File.WriteAllBytesAsync(file, Earlier);
 
+        // The chain has no marks, so one is made up, for which there is no claim.
+        await Sql.Run(store.Database!, """
+            UPDATE output SET amount = 0 WHERE id = (
+                SELECT min(n.id) - 1 FROM output n JOIN maker m ON m.id = n.id >> 20 WHERE n.id & 1048575 = 1 AND NOT m.is_coinbase)
+            """);
+        Assert.Equal(
+            (1, "backup: the database is damaged: it lacks claims, so nothing was saved"),
+            await BackupTests.Run("backup", store.Database!, file));
+
         foreach (var (table, lack) in new[] { ("output", "unspent outputs"), ("maker", "addresses or transactions"), ("body", "blocks") })
         {
             await Sql.Run(store.Database!, $"DELETE FROM {table} WHERE ctid BETWEEN '(5,0)' AND '(15,0)'");

@@ -61,5 +61,20 @@ public abstract partial class ChainStoreRules
             Transaction.Create([new(new OutPoint(maker.Id, index), default)], outputs);
     }
 
+    [Fact]   // an idle network makes no blocks, so a sealer's key would wait long for a young reward
+    public async Task The_oldest_output_is_the_first_that_could_be_spent()
+    {
+        var (chain, owner) = (TestChain.New(1), new Hash256(Enumerable.Repeat((byte)7, Hash256.Length).ToArray()));
+        chain.Add(TestChain.Pay(chain[^1], default));
+        chain.Add(TestChain.Pay(chain[^1], owner));
+        var gift = Transaction.Create([new(new OutPoint(chain[1].Transactions[0].Id, 0), default)], [new(5, owner)]);
+        chain.Add(TestChain.Pay(chain[^1], chain[1].Hash, gift));
+        while (chain.Count < 12) chain.Add(TestChain.Empty(chain[^1]));
+        await Fill(chain);
+        foreach (var final in (int[])[3, 11]) Assert.Equal(gift.Id, (await Coins.FindOldest(owner, final))?.Output.TxId);
+        Assert.Null(await Coins.FindOldest(chain[1].Hash, final: 8));
+        Assert.NotNull(await Coins.FindOldest(chain[1].Hash, final: 9));   // block 10 may spend the reward of block 3
+    }
+
     private async Task AssertNoSpareClaims() => Assert.Equal(0, (await _storage.Audit.TakeCensus(CancellationToken.None)).SpareClaims);
 }

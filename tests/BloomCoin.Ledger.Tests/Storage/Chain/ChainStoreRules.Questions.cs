@@ -31,7 +31,7 @@ public abstract partial class ChainStoreRules
             ["unspent"] = coins => coins.ReadUnspent(owner, null, 10),
             ["unspent, a later page"] = coins => coins.ReadUnspent(owner, new OutPoint(chain[5].Block.Transactions[1].Id, 995), 10),
             ["largest"] = coins => coins.ReadLargest(owner, null, 10),
-            ["the oldest output of an address that has few"] = coins => coins.FindOldest(newcomer, chain.Count - 1),
+            ["the oldest output of an address that has few"] = coins => coins.FindOldest(newcomer, chain.Count + 9),
             ["supply"] = coins => coins.ReadSupply(),
         };
         foreach (var (name, question) in questions)
