@@ -1,151 +1,122 @@
-# Pays once over HTTP, with the key in my.key: python3 pay.py ID ADDRESS UNITS. Needs the package cryptography.
-# The variable BLOOM_TOKEN has the token for a node of a private network. BLOOM_GENESIS has the genesis hash of the network that you expect,
-# or at least its first 8 digits. The journal payments.db belongs to the network of its first payment.
+# Pays once over HTTP, with the key in my.key: python3 pay.py ID ADDRESS UNITS. "python3 pay.py ID cancel" cancels the id unless it is paid.
+# Needs the package cryptography. The variable BLOOM_TOKEN has the token for a node of a private network. BLOOM_GENESIS has the genesis hash
+# of the network that you expect, or at least its first 8 digits.
 #
-# Unlike BloomCoin.Wallet, this script does not join small outputs, raise a fee, warn of a lost journal, or store the pending payments
-# whose change it spends. If it waits for ever, run "bloom pay my.key my.key all". The stored transaction then either becomes final or loses
-# its inputs, and the script continues.
-import hashlib, http.client, json, os, random, re, sqlite3, struct, sys, time, urllib.error, urllib.request
+# Unlike BloomCoin.Wallet, this script does not join small coins, and refuses a key that has replaced another one.
+import hashlib, http.client, json, os, random, re, sqlite3, struct, sys, time, unicodedata, urllib.error, urllib.request
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 node, token = "http://127.0.0.1:8080/api/v1", os.environ.get("BLOOM_TOKEN", "").strip()
-met = expected = os.environ.get("BLOOM_GENESIS", "").strip().lower()
+network, told, cancelled = os.environ.get("BLOOM_GENESIS", "").strip().lower(), None, "0" * 32
 fields = dict(line.split() for line in open("my.key") if line.startswith(("address", "seed")))
 key, me = Ed25519PrivateKey.from_private_bytes(bytes.fromhex(fields["seed"])), fields["address"]
-journal = sqlite3.connect("payments.db", isolation_level=None)
-journal.execute("CREATE TABLE IF NOT EXISTS payment (id TEXT PRIMARY KEY, payee, units, txid, hex)")
-journal.execute("CREATE TABLE IF NOT EXISTS network (genesis)")
 
-def network():   # returns what the genesis hash of every answer must begin with
-    recorded = next(journal.execute("SELECT genesis FROM network"), [met])[0]
-    if not recorded.startswith(expected): sys.exit(f"payments.db belongs to the network {recorded}, and BLOOM_GENESIS is {expected}")
-    return recorded
-
-def ask_once(path, body):
+def ask(path, body=None):   # returns the answer with its status, which is 0 if there is none
+    global network, told
     request = urllib.request.Request(node + path, body and json.dumps(body).encode(), {"Content-Type": "application/json"})
     if token: request.add_unredirected_header("Authorization", f"Bearer {token}")
-    if network(): request.add_header("Bloom-Network", network())
-    try: response = urllib.request.urlopen(request, timeout=15)
-    except urllib.error.HTTPError as error: response = error
-    status, headers, kind = response.status, response.headers, response.headers.get_content_type()
-    after, behind = headers.get("Retry-After", ""), "Bloom-Behind" in headers
-    if (status == 429 or status == 503 and not behind) and after.isdecimal(): time.sleep(min(int(after), 300))
-    if status != 200 and kind != "application/problem+json": raise ValueError(f"it answers {status}, but not as a node")
-    answer = {"hex": response.read().hex()} if kind == "application/octet-stream" else json.load(response)
-    theirs = headers.get("Bloom-Network", answer.get("genesis", network()))
-    if not theirs.startswith(network()): raise ValueError(f"it is on the network {theirs}, and this payment is for {network()}")
-    return {"detail": f"the status {status}", **answer, "status": status, "behind": behind, "may_pay": headers["Bloom-May-Pay"] != "no"}
-
-def ask(path, body=None):   # returns the answer with its status, which is 0 if there is none. Each attempt may reach another node.
-    for _ in range(4):
-        try: answer = ask_once(path, body)
-        except (OSError, ValueError, http.client.HTTPException) as error:
-            answer = {"status": 0, "detail": f"no answer from {node}: {error}"}
-        if answer["status"] not in (0, 503): break
+    if network: request.add_header("Bloom-Network", network)
+    try:
+        try: response = urllib.request.urlopen(request, timeout=15)
+        except urllib.error.HTTPError as error: response = error
+        status, headers = response.status, response.headers
+        after, behind, theirs = headers.get("Retry-After", ""), "Bloom-Behind" in headers, headers.get("Bloom-Network")
+        if (status == 429 or status == 503 and not behind) and after.isdecimal(): time.sleep(min(int(after), 300))
+        if theirs and not theirs.startswith(network): raise ValueError(f"it is on the network {theirs}, and this payment is for {network}")
+        if status != 200 and headers.get_content_type() != "application/problem+json": raise ValueError(f"it answers {status}")
+        answer = {"detail": f"the status {status}", **json.load(response), "status": status, "behind": behind}
+        answer["may_pay"], network = headers["Bloom-May-Pay"] != "no", theirs or network
+    except (OSError, ValueError, TypeError, http.client.HTTPException) as error:
+        answer = {"status": 0, "detail": f"no answer from {node}: {error}"}
+    if answer["status"] not in (200, 400, 401, 403, 404) and told != (told := answer["detail"]):
+        print("still waiting:", told, file=sys.stderr)
     return answer
 
-def copies():   # a random number of requests, so that no balancer can give each kind of request to a node that stays behind
-    return range(random.randint(2, 4))
+def rounds():   # yields whether to submit. Some rounds do not, so that no balancer can give all submissions to a node that is cut off.
+    start = time.monotonic()
+    while True:
+        yield time.monotonic() < start + 1 or random.random() > 1 / 3
+        time.sleep(min(max((time.monotonic() - start) / 4, 0.04), 1) * random.uniform(0.5, 1))
 
 def is_final(block):
     return block is not None and block.get("confirmations", {"final": True})["final"]
 
-def sign(funds, payee, units):   # returns the bytes, or None if the coins do not suffice
-    coins, total, fee = [], 0, 0
+def is_malformed(answer):   # whether the bytes are valid on no chain
+    return answer.get("outcome") == "Invalid" and answer.get("rule") in (1, 3)
+
+def name_of(id):
+    return hashlib.sha256(f"bloom order 0 {unicodedata.normalize('NFC', id)}".encode()).hexdigest()[:32]
+
+def sign(funds, mark, payee, units):   # returns the bytes, or None if the coins do not suffice
+    named = [funds["must_spend"]] if funds.get("must_spend") else []   # on a network that accepts an id twice
+    offered, coins, total, fee = named + [coin for coin in funds["outputs"] if not named or coin["output"] != named[0]["output"]], [], 0, 0
     while total < units + fee:
-        if len(coins) == len(funds["outputs"]): return None
-        coins.append(funds["outputs"][len(coins)])
-        total, fee = total + coins[-1]["amount"], funds["fee_rate"] * (96 + 100 * len(coins))
-    outputs = [struct.pack("<Q", amount) + bytes.fromhex(to) for amount, to in [(units, payee), (total - units - fee, me)] if amount]
+        if len(coins) == len(offered): return None
+        coins.append(offered[len(coins)])
+        total, fee = total + coins[-1]["amount"], funds["fee_rate"] * (136 + 100 * len(coins))
+    paid = [(0, mark), (units, payee)] + [(total - units - fee, me)] * (total > units + fee)
     inputs = [bytes.fromhex(coin["output"][:64]) + struct.pack("<I", int(coin["output"][65:])) for coin in coins]
     head = os.urandom(4) + struct.pack("<I", len(inputs))   # a random version makes each payment a transaction of its own
-    tail = struct.pack("<I", len(outputs)) + b"".join(outputs) + bytes(4)
+    tail = struct.pack("<I", len(paid)) + b"".join(struct.pack("<Q", amount) + bytes.fromhex(to) for amount, to in paid) + bytes(4)
     return (head + b"".join(one + key.sign(head + b"".join(inputs) + tail) for one in inputs) + tail).hex()
 
-def inputs_of(hex):   # returns the inputs without their signatures
-    whole = bytes.fromhex(hex)
-    return [whole[8 + 100 * i:44 + 100 * i] for i in range(int.from_bytes(whole[4:8], "little"))]
+def settle(id, digest, payee, units):   # returns the final claim of the id, whoever has signed it
+    name, record, is_checked, is_sent, denials = name_of(id), name_of("bloom: predecessor 1"), False, False, 0
+    def stop(reason):
+        state = f"{id} may be paid, so run this again with that id, or cancel it" if is_sent else "nothing was paid"
+        sys.exit(f"{state}: {reason}")
+    for submits in rounds():
+        # The first request refuses a mistyped address, to which the network would pay.
+        is_checked = is_checked or (answer := ask(f"/payment-request?to={payee}"))["status"] == 200
+        if is_checked: answer = ask(f"/addresses/{me}/available?names={name},{record}")
+        if answer["status"] in (400, 401, 403): stop(answer["detail"])
+        if answer["status"] != 200 or answer.get("claims") is None: continue   # a node without the look-up says nothing about the id
+        claims = {claim["name"]: claim for claim in answer["claims"]}
+        if name in claims and is_final(claims[name].get("block")): return claims[name]
+        if name in claims:
+            is_sent = True
+            continue
+        if record in claims: stop("this key has replaced another one, so pay with bloom")
+        if not answer["may_pay"]: stop("the token has no right to pay")
+        hex = sign(answer, name + digest, payee, units)
+        denials = 0 if hex or answer["waiting"] else denials + (not answer["behind"])   # a node may be behind, and not know it yet
+        if denials == 4: stop("not enough coins can be spent now")
+        if not hex or answer.get("must_wait") or not submits: continue
+        answer = ask("/transactions", {"hex": hex})
+        is_sent = is_sent or not (is_malformed(answer) or is_final(answer.get("rival")))
+        if is_malformed(answer) or answer["status"] in (401, 403): stop(answer["detail"])
 
-def coins_of(hex):   # returns the outputs that a transaction spends, as txid:index
-    return {f"{one[:32].hex()}:{int.from_bytes(one[32:], 'little')}" for one in inputs_of(hex)}
+def is_lost(journal, hex, depth=0):   # submits stored bytes, and the stored parents that the node lacks
+    answer, whole = ask("/transactions", {"hex": hex}), bytes.fromhex(hex)
+    if answer["status"] in (401, 403): sys.exit(f"a stored payment may be paid, so run this again with its id: {answer['detail']}")
+    if answer.get("cause") != "missing_input" or depth == 25: return is_malformed(answer) or is_final(answer.get("rival"))
+    parents = {whole[8 + 100 * i:40 + 100 * i].hex() for i in range(int.from_bytes(whole[4:8], "little"))}
+    stored = [row[0] for txid in parents for row in journal.execute("SELECT hex FROM payment WHERE txid = ?", [txid])]
+    return any(is_lost(journal, parent, depth + 1) for parent in stored)
 
-def txid_of(hex):
-    whole, inputs = bytes.fromhex(hex), inputs_of(hex)
-    return hashlib.sha256(hashlib.sha256(whole[:8] + b"".join(inputs) + whole[8 + 100 * len(inputs):]).digest()).hexdigest()
+def finish_stored(id, order):   # honours the journal of a script without marks. Returns the txid if that script has paid the id.
+    global network
+    journal = sqlite3.connect("payments.db", isolation_level=None)
+    journal.execute("CREATE TABLE IF NOT EXISTS network (genesis)")
+    recorded = next(journal.execute("SELECT genesis FROM network"), [network])[0]
+    if not recorded.startswith(network): sys.exit(f"payments.db belongs to the network {recorded}, and BLOOM_GENESIS is {network}")
+    network = recorded
+    for submits in rounds():
+        journal.execute("INSERT OR IGNORE INTO payment VALUES (?, 'marked', 0, '', '')", [id])   # that script then refuses the id
+        for payee, units, txid, hex in journal.execute("SELECT payee, units, txid, hex FROM payment WHERE id = ?", [id]).fetchall():
+            if payee == "marked": return None
+            if (payee.lower(), units) != order: sys.exit(f"{id} has a payment with another order in payments.db")
+            if is_final(ask(f"/transactions/{txid}").get("block")): return txid
+            if submits and is_lost(journal, hex): journal.execute("DELETE FROM payment WHERE id = ? AND txid = ?", [id, txid])
 
-def follow(txid, hex, seen):   # yields what nodes say about a transaction, and submits it if one lacks it
-    answers = []
-    for _ in copies():
-        answers.append(ask(f"/transactions/{txid}"))
-        yield answers[-1]
-        if is_final(answers[-1].get("block")): return
-    if all(answer["status"] != 404 for answer in answers): return
-    for _ in copies(): hex = hex or ask(f"/transactions/{txid}/raw").get("hex")
-    if not hex or txid_of(hex) != txid: return
-    for _ in copies():
-        answers.append(ask("/transactions", {"hex": hex}))
-        yield answers[-1]
-    if all(answer.get("rule") != 6 or "rival" in answer for answer in answers): return
-    for parent in {coin[:64] for coin in coins_of(hex)}:   # a node lacks an input: the parent is late, or lost
-        if parent in seen or len(seen) == 25: continue
-        seen.add(parent)
-        stored = next(journal.execute("SELECT hex FROM payment WHERE txid = ?", [parent]), [None])[0]
-        yield from (answer for answer in follow(parent, stored, seen) if is_final(answer.get("rival")))
-
-def is_rival(hex, is_patient):   # whether it spends a coin of a recent payment, which the node then lacks, and gets
-    for (other,) in journal.execute("SELECT hex FROM payment ORDER BY rowid DESC LIMIT 100").fetchall():
-        if coins_of(hex).isdisjoint(coins_of(other)): continue
-        answer = ask("/transactions", {"hex": other})
-        if is_patient and "rival" not in answer and answer.get("outcome") != "FeeTooLow": return True
-    return False
-
-def begin(id, payee, units, lost, is_patient):   # signs and stores a payment, if it can. Returns the last answer.
-    lists = [ask(f"/payment-request?to={payee}")]   # refuses a mistyped address, to which the network would pay
-    if lists[0]["status"] == 200: lists = [ask(f"/addresses/{me}/available") for _ in range(4)]
-    for answer in lists:
-        if answer["status"] in (400, 401, 403): sys.exit(f"nothing was signed: {answer['detail']}")
-        if answer["status"] != 200: return answer
-    # The newest list counts. One that has all coins of a lost transaction is old, whatever its height.
-    funds = min(lists, key=lambda one: (any(coins <= {coin["output"] for coin in one["outputs"]} for coins in lost), one["behind"],
-                                        -one["height"], -one["available"]))
-    if not funds["may_pay"]: sys.exit("nothing was signed: the token has no right to pay")
-    hex = sign(funds, payee, units)
-    if hex is None and read(id) is None: sys.exit("not enough coins can be spent now")
-    if hex and not is_rival(hex, is_patient):
-        journal.execute("INSERT OR IGNORE INTO network (rowid, genesis) VALUES (1, ?)", [met])
-        if network() != met: return funds   # another run has just stored a payment of another network
-        journal.execute("INSERT OR IGNORE INTO payment VALUES (?, ?, ?, ?, ?)", [id, payee, units, txid_of(hex), hex])
-    return funds
-
-def read(id):
-    return journal.execute("SELECT payee, units, txid, hex FROM payment WHERE id = ?", [id]).fetchone()
-
-def pay(id, payee, units):   # returns the txid when the payment is final
-    global met
-    told, pause, lost, start = None, 0.2, [], time.monotonic()
-    while True:
-        answer, stored = ask("/network"), read(id)
-        if stored and stored[:2] != (payee, units): sys.exit(f"{id} has a payment with another order")
-        if answer["status"] == 200:
-            met = answer["genesis"]
-            if not stored: answer = begin(id, payee, units, lost, time.monotonic() < start + 60)   # no node lags for longer
-            for answer in follow(*stored[2:], set()) if stored else []:
-                if is_final(answer.get("block")): return stored[2]
-                # No other refusal frees the id: a proxy may have repeated the request, and another node may have accepted it.
-                is_invalid = answer.get("outcome") == "Invalid" and answer.get("rule") in (1, 3)
-                if is_invalid or is_final(answer.get("rival")):
-                    journal.execute("DELETE FROM payment WHERE id = ? AND txid = ?", [id, stored[2]])
-                    if is_invalid: sys.exit(f"nothing was paid: {answer['detail']}")
-                    lost.append(coins_of(stored[3]))
-                    break
-        if answer["status"] in (401, 403):
-            state = f"{id} is signed and may be paid, so run this again with that id" if stored else "nothing was signed"
-            sys.exit(f"{state}: {answer['detail']}")
-        if answer["status"] != 200 and told != (told := answer["detail"]): print("still waiting:", told, file=sys.stderr)
-        pause = 0.2 if answer["status"] == 200 else min(2 * pause, 5)
-        time.sleep(pause * random.uniform(0.5, 1))
-
-if not re.fullmatch("([0-9a-f]{8,64})?", expected): sys.exit("BLOOM_GENESIS must be 8 to 64 hexadecimal digits of a genesis hash")
-if len(sys.argv) != 4 or not re.fullmatch("[0-9a-fA-F]{64}", sys.argv[2]) or int(sys.argv[3] if sys.argv[3].isdecimal() else 0) == 0:
+id, order = "".join(sys.argv[1:2]).strip("\ufeff \t\r\n"), " ".join(sys.argv[2:])
+if not re.fullmatch("([0-9a-f]{8,64})?", network): sys.exit("BLOOM_GENESIS must be 8 to 64 hexadecimal digits of a genesis hash")
+if not re.fullmatch("[^\ufffd\ud800-\udfff]{1,200}", id.strip()) or not re.fullmatch("cancel|[0-9a-fA-F]{64} 0*[1-9][0-9]*", order):
     sys.exit("give an id, an address of 64 hexadecimal digits, and a whole number of units above 0")
-print(pay(sys.argv[1].strip("\ufeff \t\r\n"), sys.argv[2], int(sys.argv[3])), "is final")
+payee, units = (me, 1) if order == "cancel" else (order[:64], int(order[65:]))
+digest = cancelled if order == "cancel" else hashlib.sha256(f"{payee.lower()} {units} \n".encode()).hexdigest()[:28] + "0001"
+txid = os.path.exists("payments.db") and finish_stored(id, (payee.lower(), units))
+claim = {"txid": txid, "digest": digest} if txid else settle(id.strip(), digest, payee, units)
+if claim["digest"] != digest and claim["digest"] == cancelled: sys.exit(f"{id} is cancelled")
+if claim["digest"] != digest: sys.exit(f"{id} is paid" if order == "cancel" else f"{id} has a payment with another order")
+print(f"{id} is cancelled" if order == "cancel" else f"{claim['txid']} is final")

@@ -5,7 +5,7 @@ import { genesis, root } from "./url.js";
  * @typedef {object} Details
  * @property {number} [status] Only if the node itself has answered. A proxy's status does not say what the node has done.
  * @property {string} [outcome] Why a transaction was rejected.
- * @property {import("./order.js").Block} [rival]
+ * @property {import("./claims.js").Block} [rival]
  * @property {string} [cause] Why the same request may succeed later: "busy" or "missing_input".
  * @property {number} [rule] The rule of the chain that a transaction breaks.
  * @property {boolean} [isOverload] Whether the node or a proxy has answered 429 or 503.

@@ -7,19 +7,16 @@ import { getCurrent } from "./api.js";
  * Returns the transactions of an address, newest first, at least up to the first one that is old enough.
  * @param {string} address
  * @param {(row: Row) => boolean} isOldEnough
- * @param {(page: { indexed_height: number, isBehind: boolean }) => boolean} [isNewEnough] Gets each page. An old one is read again.
- * @returns {Promise<Row[] & { isOutdated: boolean }>} Outdated if no node had a page that is new enough.
+ * @returns {Promise<Row[]>}
  */
-export async function readHistory(address, isOldEnough, isNewEnough = () => true) {
+export async function readHistory(address, isOldEnough) {
   /** @type {Map<string, Row>} */
   const rows = new Map();
-  let isOutdated = false;
   for (let next = `addresses/${address}/history?limit=100`; next;) {
-    const [page] = await getCurrent(next, isNewEnough);
-    isOutdated ||= !isNewEnough(page);
+    const [page] = await getCurrent(next, () => true);
     for (const row of page.transactions) rows.set(row.txid, row);
     next = page.transactions.some(isOldEnough) ? undefined : page.next;
   }
 
-  return Object.assign([...rows.values()], { isOutdated });
+  return [...rows.values()];
 }

@@ -66,7 +66,7 @@ function payingMany(checkOut) {
     if (JSON.stringify(sent) !== JSON.stringify(request())) return;
     if (faults.length > 0) choice.hidden = false;
     if (faults.length > 0) return replace(result, faults.map(fault));
-    await checkOut({ payees, outputs }, make("ul", { className: "plain notes" },
+    await checkOut({ payees, outputs, isTable: true }, make("ul", { className: "plain notes" },
       columns && make("li", null, `Read: ${columns}`),
       ignored.map(line => make("li", { className: "warning" }, "Ignored: ", make("bdi", null, line))),
       repeated.map(line => make("li", { className: "warning" }, `Check: ${line}`))));

@@ -1,8 +1,5 @@
 // Builds and signs payments as the bloom command does (spec/chain 4).
-import { getCurrent, post } from "./api.js";
 import { fromHex, toHex } from "./bytes.js";
-import { LongestLag } from "./journal.js";
-import { lacksInput } from "./order.js";
 import { price, UnitsPerBloom } from "./values.js";
 
 const FixedLength = 16, InputLength = 100, OutputLength = 40, SignatureLength = 64;
@@ -10,12 +7,6 @@ const MaxLength = 100_000, MaxAmount = 21_000_000n * BigInt(UnitsPerBloom);
 
 // The most coins that the node lists, which is what a payment with one payee can spend.
 const MaxListed = 999;
-
-// How long to join coins, or to wait for a block that frees some, before a payment is given up, in milliseconds.
-const MaxWait = 60_000;
-
-// The attempts that may end later than that. A node that hangs can use up the time in one attempt.
-const LateAttempts = 3;
 
 // The fee rate of a network that names none, in units a byte.
 const DefaultRate = 1;
@@ -66,36 +57,44 @@ function chooseFrom(coins, least, paid, from, rate) {
 }
 
 // Returns a payment of all inputs to the address of the first output; the others hold its reference. No output may exceed 21 million coins.
-function sweep(inputs, [{ address }, ...texts], rate) {
+function sweep(inputs, [{ address }, ...texts], rate, marks = []) {
   const sum = sumOf(inputs), parts = Number((sum + MaxAmount - 1n) / MaxAmount);
-  const amount = sum - feeFor(rate, inputs.length, parts * (1 + texts.length));
+  const amount = sum - feeFor(rate, inputs.length, marks.length + parts * (1 + texts.length));
   if (amount <= 0) return undefined;
   const share = amount / BigInt(parts);
-  return transaction(inputs, Array.from({ length: parts }, (_, part) =>
-    [{ address, amount: share + (part < amount % BigInt(parts) ? 1n : 0n) }, ...texts]).flat(), amount);
+  return transaction(inputs, [...marks, ...Array.from({ length: parts }, (_, part) =>
+    [{ address, amount: share + (part < amount % BigInt(parts) ? 1n : 0n) }, ...texts]).flat()], amount);
 }
 
-// Returns the payment of an order or, if it needs more coins than fit, a transaction that joins them first.
-function plan({ outputs: paid, isAll }, { outputs, available, fee_rate: rate = DefaultRate }, from, required = []) {
-  const coins = usable(outputs.map(coinOf), rate);
+// Returns a transaction that returns some coins to their key, if the funds list any of them.
+export const sweepOf = (names, { outputs, fee_rate: rate }, address) =>
+  sweep(outputs.filter(({ output }) => names.includes(output)).map(coinOf), [{ address }], rate);
+
+// Returns the marked payment of an order or, if it needs more coins than fit, a transaction that joins them first. On a network that
+// accepts an id twice, the node names a coin that the payment must spend.
+function plan({ outputs: own, isAll }, { outputs, available, must_spend: named, fee_rate: rate = DefaultRate }, from, mark) {
+  const coins = usable(outputs.map(coinOf), rate), required = named ? [coinOf(named)] : [];
+  const marks = [{ address: mark, amount: 0 }], paid = [...marks, ...own];
+  const all = [...required, ...coins.filter(coin => nameOf(coin) !== named?.output)];
   const unlisted = coins.length >= MaxListed ? BigInt(available) - sumOf(coins) : 0n;
-  const isTooMany = coins.length > mostInputs(paid) || unlisted > 0;
-  const payment = !isAll ? choose(coins, paid, from, rate, required.map(coinOf)) : isTooMany ? undefined : sweep(coins, paid, rate);
+  const isTooMany = all.length > mostInputs(paid) || unlisted > 0;
+  const payment = !isAll ? choose(coins, paid, from, rate, required) : isTooMany ? undefined : sweep(all, own, rate, marks);
   const mayJoin = !payment && isTooMany && coins.length > 1 && (isAll || sumOf(coins) + unlisted > sumOf(paid));
   // With room for several outputs.
   return { payment, join: mayJoin ? sweep(coins.slice(0, MaxListed - 4), [{ address: from }], rate) : undefined };
 }
 
-// Returns what an order costs with the funds of GET /addresses/{address}/available, or why it cannot be paid. While coins must be joined
-// or wait for a block, the fee is not known.
-export function quote(order, funds, from, required) {
+// Returns what an order costs with the funds of GET /addresses/{address}/available, with the transaction to sign, or why it cannot be paid.
+// While coins must be joined or wait for a block, the fee is not known.
+export function quote(order, funds, from, mark = "") {
   const { available, immature, waiting } = funds, amount = order.isAll ? BigInt(available) + BigInt(waiting) : sumOf(order.outputs);
   if (funds.mayPay === false) return { amount, fee: 0n, fault: "Your token for this node has no right to pay." };
   if (order.isAll && waiting > 0) return { amount, fee: 0n };
-  if (mostInputs(order.outputs) < 1)
+  if (mostInputs(order.outputs) < 2)
     return { amount, fee: 0n, fault: "These are too many for one payment. Pay in parts, or with the command bloom pay --file." };
-  const { payment, join } = plan(order, funds, from, required);
-  if (payment || join) return { amount: payment?.amount ?? amount, fee: payment?.fee ?? 0n, mustJoin: !payment };
+  const { payment, join } = plan(order, funds, from, mark);
+  if (payment || join) return { amount: payment?.amount ?? amount, fee: payment?.fee ?? 0n, payment, join };
+  if (waiting > 0 && BigInt(available) + BigInt(waiting) >= amount) return { amount, fee: 0n };
   const fault = [
     order.isAll
       ? "There is nothing to pay with."
@@ -108,93 +107,16 @@ export function quote(order, funds, from, required) {
 
 // Returns an order of one payee with the highest amount that leaves the fee, if only the fee is missing.
 export function lessTheFee(order, funds, from) {
-  const { payment } = plan({ ...order, isAll: true }, funds, from), [first, ...texts] = order.outputs;
+  const { payment } = plan({ ...order, isAll: true }, funds, from, ""), [first, ...texts] = order.outputs;
   if (!payment || funds.available < first.amount) return undefined;
   const amount = Number(payment.amount);
   return { ...order, payees: [{ ...order.payees[0], amount }], outputs: [{ ...first, amount }, ...texts] };
 }
 
-// Returns the funds of an address. A node may be behind, so a list is read again if it is too short for the order, or otherwise suspect.
-// Nothing shows that a list has all coins.
-export const readFunds = (address, order, required, isSuspect = () => false) => getCurrent(`addresses/${address}/available`,
-  funds => !order.isAll && !quote(order, funds, address, required).isShort && !isSuspect(funds));
-
-// Signs an order with the coins that are available now, and those that its conditions require. Joins small ones first, which needs no care:
-// that pays nobody else. Spends no coin of the key's recent transactions, and avoids a list that has all coins of a lost one. Throws an
-// error that says what is missing.
-export async function signOrder(key, order, pause, readConditions, recent = [], lost = []) {
-  const isEarly = failure => ["Conflict", "NotRelayed"].includes(failure.outcome) || lacksInput(failure);
-  const isRefused = failure => failure?.status < 500 && failure.status !== 429 && !isEarly(failure);
-  const isOutdated = ({ outputs }) =>
-    lost.some(({ hex }) => spentBy(fromHex(hex)).every(coin => outputs.some(({ output }) => output === coin)));
-  let own = recent;
-  for (let late = 0, end = Date.now() + MaxWait; late < LateAttempts; late += Date.now() > end ? 1 : 0) {
-    const { required, fault } = await readConditions();
-    if (fault) throw new Error(fault);
-
-    // A node lacks a transaction if it offers one of its coins.
-    const lackedIn = funds => {
-      const { payment, join } = plan(order, funds, key.address, required), chosen = new Set((payment ?? join)?.inputs.map(nameOf));
-      return own.find(({ hex }) => spentBy(fromHex(hex)).some(coin => chosen.has(coin)));
-    };
-    const lists = await readFunds(key.address, order, required, funds => isOutdated(funds) || lackedIn(funds));
-    const funds = lists.find(list => !isOutdated(list)) ?? lists[0], lacked = lackedIn(funds);
-    const { payment, join } = plan(order, funds, key.address, required);
-    const mustWait = !required || (funds.waiting > 0 && (order.isAll || !payment));
-    if (!funds.mayPay || (!payment && !join && !mustWait)) throw new Error(quote(order, funds, key.address, required).fault);
-    if (lacked) {
-      // One that is refused for good, or for longer than a node lags, must not keep its other coins from later orders.
-      const failure = await post("transactions", { hex: lacked.hex }).then(() => undefined, failure => failure);
-      const isOld = Math.abs(Date.now() - lacked.signedAt) > LongestLag;
-      if (failure?.status === 422 && (isOld || !isEarly(failure))) {
-        own = own.filter(one => one !== lacked);
-        late = 0;
-        continue;
-      }
-    } else if (payment && !mustWait) {
-      if (isOutdated(funds)) await pause();   // it is probably lost too
-      return complete(payment, key);
-    } else if (join) {
-      const hex = await sign(join, key), failure = await post("transactions", { hex }).then(() => undefined, failure => failure);
-      if (isRefused(failure) && !failure.rival) throw failure;
-      if (!failure) {
-        own = [...own, { hex, signedAt: Date.now() }];
-        continue;
-      }
-    }
-
-    await pause();
-  }
-
-  throw new Error("Nothing was sent: your coins have waited a minute for the next block.");
-}
-
-// Signs an order again with the coins of a transaction whose fee is too low, and more if it needs them. Returns undefined if the network
-// asks for no more than that fee, or for more than the agreed rate, or if the coins are not there.
-export async function raiseFee(key, order, cheap, agreedRate = Infinity) {
-  const bytes = fromHex(cheap.hex), isDearer = ({ fee_rate: rate = DefaultRate }) => cheap.fee < BigInt(rate) * BigInt(bytes.length);
-  const [funds] = await getCurrent(`addresses/${key.address}/available`, isDearer), { outputs, fee_rate: rate = DefaultRate } = funds;
-  const spent = new Set(spentBy(bytes)), coins = outputs.map(coinOf), same = coins.filter(coin => spent.has(nameOf(coin)));
-  if (same.length < spent.size || !isDearer(funds) || rate > agreedRate) return undefined;
-  const payment = order.isAll ? sweep(same, order.outputs, rate) : choose(coins, order.outputs, key.address, rate, same);
-  return payment && complete(payment, key);
-}
-
-// Returns the signed transaction as hexadecimal digits. All inputs belong to the key, and so have the same signature.
+// Returns the signed transaction as hexadecimal digits, and its txid. All inputs belong to the key, and so have the same signature.
 export async function sign(payment, key) {
-  return toHex(write(payment, await key.sign(write(payment, []))));
-}
-
-// Returns the txid of a signed transaction, which does not cover its signatures.
-export async function txidOf(bytes) {
-  const end = 8 + new DataView(bytes.buffer).getUint32(4, true) * InputLength;
-  const signed = bytes.filter((_, at) => at < 8 || at >= end || (at - 8) % InputLength < InputLength - SignatureLength);
-  return toHex(new Uint8Array(await crypto.subtle.digest("SHA-256", await crypto.subtle.digest("SHA-256", signed))));
-}
-
-async function complete(payment, key) {
-  const hex = await sign(payment, key);
-  return { hex, txid: await txidOf(fromHex(hex)), amount: payment.amount, fee: payment.fee };
+  const unsigned = write(payment, []), hash = bytes => crypto.subtle.digest("SHA-256", bytes);
+  return { hex: toHex(write(payment, await key.sign(unsigned))), txid: toHex(new Uint8Array(await hash(await hash(unsigned)))) };
 }
 
 // Returns the outputs that a signed transaction spends, as txid:index.

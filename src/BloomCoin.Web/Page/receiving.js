@@ -2,8 +2,8 @@
 import { format } from "./addressText.js";
 import { make, replace } from "./dom.js";
 import { devnetKey } from "./keys.js";
+import { send } from "./order.js";
 import { copyButton, fault, paymentCode } from "./screen.js";
-import { send } from "./sending.js";
 import { refundReference } from "./tally.js";
 import { bloom, coins, network, UnitsPerBloom } from "./values.js";
 
@@ -35,7 +35,7 @@ async function give(address, button, result) {
   replace(result, [state]);
   try {
     const key = await devnetKey();
-    await send({ id: crypto.randomUUID(), payer: key.address, order: { payees: outputs, outputs }, amount: Gift }, key, () => {});
+    await send({ id: crypto.randomUUID(), payer: key.address, order: { payees: outputs, outputs }, amount: Gift }, { signer: key });
     [state.className, state.textContent] = ["state final", `${bloom(Gift)} have arrived, and are final.`];
   } catch (failure) {
     replace(result, [fault(failure.message)]);

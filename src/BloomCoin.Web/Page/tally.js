@@ -13,6 +13,7 @@
  * @typedef {object} Row A transaction of the history, as the API describes it.
  * @property {string} txid
  * @property {number} sent
+ * @property {string} time
  * @property {number} [fee]
  * @property {number} [height]
  * @property {boolean} [final]

@@ -4,8 +4,9 @@ import { facts, title } from "./facts.js";
 import { isFinal } from "./final.js";
 import { getFromAny, lookUp, progressOf } from "./knowledge.js";
 import { on } from "./live.js";
+import { Cancelled } from "./marks.js";
 import { receiptButton } from "./screen.js";
-import { transactionCard } from "./transactions.js";
+import { markOf, transactionCard } from "./transactions.js";
 import { ago, blockLink, bloom, number } from "./values.js";
 
 const MostSides = 1000;
@@ -23,10 +24,12 @@ export async function show(txid) {
 
   // In a payment to one's own address, every output looks like change. The first one is the payee's.
   const payees = transaction.outputs.filter(output => !output.change && output.amount > 0);
-  const paid = (payees.length > 0 ? payees : transaction.outputs.slice(0, 1)).reduce((sum, output) => sum + BigInt(output.amount), 0n);
+  const paid = (payees.length > 0 ? payees : transaction.outputs.filter(output => output.amount > 0).slice(0, 1))
+    .reduce((sum, output) => sum + BigInt(output.amount), 0n);
   const isStart = !transaction.coinbase && transaction.inputs.length === 0;
   replace(element("page"), [
-    title(`${transaction.coinbase ? "Reward" : isStart ? "Allocation" : "Payment"} of ${bloom(paid)}`),
+    title(markOf(transaction)?.endsWith(Cancelled) ? "Cancellation of an order"
+      : `${transaction.coinbase ? "Reward" : isStart ? "Allocation" : "Payment"} of ${bloom(paid)}`),
     make("section", null,
       stateOf(txid, found),
       transactionCard(transaction, MostSides, false),

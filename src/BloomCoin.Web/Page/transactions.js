@@ -15,12 +15,16 @@ export function transactionCard(transaction, most, hasHeading = true) {
           input.address ? addressLink(input.address) : "unknown",
           input.amount === undefined ? transactionLink(input.output.split(":")[0]) : paymentLink(input.output.split(":")[0], input.amount),
         ])),
-      make("ul", { "aria-label": "to" }, sides(withoutTexts(outputs), most, output => [
+      make("ul", { "aria-label": "to" }, sides(withoutTexts(outputs.slice(markOf(transaction) ? 1 : 0)), most, output => [
         make("span", null, addressLink(output.address), output.change && make("span", { className: "note" }, " change")),
         make("span", { className: "amount" }, bloom(output.amount)),
         references(output.reference && [output.reference]),
       ]))));
 }
+
+// Returns the name and digest of the order that a transaction pays, if its first output holds them.
+export const markOf = ({ coinbase, inputs, outputs: [first, second] }) =>
+  !coinbase && inputs.length > 0 && first?.amount === 0 && second?.amount > 0 ? first.address : undefined;
 
 // Leaves out the outputs of amount 0 that hold the reference of the output before them.
 function withoutTexts(outputs) {

@@ -6,15 +6,13 @@ import { watchAddress } from "./changes.js";
 import { Checkout } from "./checkout.js";
 import { element, make, replace } from "./dom.js";
 import { title } from "./facts.js";
-import * as journal from "./journal.js";
 import { forget, load, obstacle } from "./keys.js";
 import { keySetup, saveKeyButton } from "./keySetup.js";
-import { NotPaid } from "./order.js";
+import * as oldJournal from "./oldJournal.js";
 import { paying } from "./paying.js";
 import { receiving } from "./receiving.js";
 import { sentence, verdict } from "./screen.js";
-import { send } from "./sending.js";
-import { bloom } from "./values.js";
+import { listRemembered, listUndecided, notice } from "./undecided.js";
 
 const showOnly = (...children) => replace(element("page"), children);
 
@@ -29,14 +27,15 @@ export async function show() {
 }
 
 async function showWanted(wanted, key, reason) {
-  const id = /^order=(\w+)$/.exec(wanted)?.[1];
+  const id = wanted.startsWith("order=") && new URLSearchParams(wanted).get("order");
   if (wanted && !id) return showLink(wanted, key, reason);
   if (!key)
     return showOnly(terminal(make("h1", null, "Wallet"), reason ? sentence(reason) : keySetup("To receive and to pay, you need a key.")));
-  const found = id && await journal.read(id), [stored] = await journal.onThisNetwork(found ? [found] : []);
-  if (stored?.payer !== key.address) return showKey(key);
+  const known = id ? [...listRemembered(key.address), history.state, ...await oldJournal.list(key.address, one => one.id === id)] : [];
+  const begun = known.find(one => one?.id === id && one.payer === key.address);
+  if (!begun) return showKey(key);
   const checkout = new Checkout(key);
-  checkout.resume(stored);
+  checkout.resume(begun);
   showOnly(checkout.element);
 }
 
@@ -57,7 +56,7 @@ async function showLink(link, key, reason) {
 }
 
 async function showKey(key) {
-  const [[balance, history], undecided] = await Promise.all([holdingsOf(key.address, true), journal.listUndecided(key.address)]);
+  const [[balance, history], undecided] = await Promise.all([holdingsOf(key.address, true), listUndecided(key.address)]);
   const checkout = new Checkout(key, () => window.history.back());
   addEventListener("popstate", () => {
     checkout.close();
@@ -74,23 +73,12 @@ async function showKey(key) {
   };
   const ask = make("a", { className: "button primary", href: "till" }, "Ask for a payment");
   const parts = [
-    title("Wallet"), ...undecided.map(continuing),
+    title("Wallet"), ...undecided.map(one => notice(one)),
     make("div", { className: "columns" }, make("div", { className: "stack" }, balance, make("section", null, receiving(key.address, ask))),
       paying(checkOut)),
     history, keeping(key),
   ];
   showOnly(...parts);
-}
-
-// Follows a payment that was not final when its page was closed.
-function continuing(stored) {
-  const payment = `Your payment of ${bloom(stored.amount)}`;
-  const state = make("p", { className: "state open" }, `${payment} is not final yet. Do not pay it again. `,
-    make("a", { href: `wallet#order=${stored.id}` }, "Show it"));
-  send(stored, undefined, () => {}).then(
-    () => [state.className, state.textContent] = ["state final", `${payment} is final now.`],
-    failure => state.textContent = `${payment} ${failure instanceof NotPaid ? "was not made" : "is not decided"}. ${failure.message}`);
-  return make("section", { className: "undecided", role: "status" }, state);
 }
 
 function keeping(key) {

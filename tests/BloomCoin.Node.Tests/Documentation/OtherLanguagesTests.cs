@@ -140,13 +140,13 @@ public sealed class OtherLanguagesTests : IAsyncDisposable
         var mistyped = Enumerable.Range(0, address.Length).Select(digit => $"{address[..digit]}7{address[(digit + 1)..]}")
             .First(text => !AddressText.TryParse(text, out _, out _));
 
-        await Refuses("nothing was signed: .*token", address, "5", token: "");
-        await Refuses("nothing was signed: .*mistyped", mistyped, "5", _token);
-        await Refuses("nothing was signed: .*nobody's address", new string('0', 64), "5", _token);
+        await Refuses("nothing was paid: .*token", address, "5", token: "");
+        await Refuses("nothing was paid: .*mistyped", mistyped, "5", _token);
+        await Refuses("nothing was paid: .*nobody's address", new string('0', 64), "5", _token);
         await Refuses("64 hexadecimal digits", address[2..], "5", _token);
         await Refuses("units above 0", address, "0", _token);
         await Refuses("units above 0", address, "1.5", _token);
-        await Refuses("nothing was signed: .*right to pay", address, "5", ReadingToken);
+        await Refuses("nothing was paid: .*right to pay", address, "5", ReadingToken);
 
         var (code, lines) = await PythonPayer.Run(Url, _store.Directory, ["one", address, "5"], token: _token);
         Assert.True(code == 0, lines);

@@ -20,9 +20,10 @@ internal sealed class BalancedNetwork : IAsyncDisposable
 
     private ProxyProcess? _proxy;
 
-    private BalancedNetwork(int coins) => Sealers = new RelayedNetwork(nodes: 3, definition => definition with
+    private BalancedNetwork(int coins, bool hasClaims) => Sealers = new RelayedNetwork(nodes: 3, definition => definition with
     {
         MinBlockTimeMs = 200,
+        HasClaims = hasClaims,
         Allocations = [.. Enumerable.Repeat(new TransactionOutput(Coin, definition.Sealers[0]), coins)],
     })
     { Trust = "Trusted=" };
@@ -42,9 +43,11 @@ internal sealed class BalancedNetwork : IAsyncDisposable
     /// <param name="coins">The number of the payer's coins.</param>
     /// <param name="distance">The delay of each message between the last sealer and the others.</param>
     /// <param name="isLastProcess">Whether the last sealer runs as a process, so that it can be killed.</param>
-    public static async Task<BalancedNetwork> Start(string proxy, int coins = 1, TimeSpan distance = default, bool isLastProcess = false)
+    /// <param name="hasClaims">Whether the chain accepts a payer's id only once.</param>
+    public static async Task<BalancedNetwork> Start(
+        string proxy, int coins = 1, TimeSpan distance = default, bool isLastProcess = false, bool hasClaims = true)
     {
-        var network = new BalancedNetwork(coins);
+        var network = new BalancedNetwork(coins, hasClaims);
         try
         {
             var sealers = network.Sealers;

@@ -26,6 +26,14 @@ public sealed class CarelessUserTests(ShopNode shop) : IDisposable
         }
         """;
 
+    /// <summary>Cancels the payment that is shown, and returns whether it has ended.</summary>
+    private const string Cancel = """
+        () => {
+          document.querySelector("#cancel-order")?.click();
+          return document.querySelector("#done, #pay, [data-tone=undone]") !== null;
+        }
+        """;
+
     private const string FindPaid = """() => document.querySelector("#checkout:has([data-tone=sent]) a[href^=tx]")?.title ?? "" """;
 
     private readonly PrivateKey _user = PrivateKey.Generate(), _payee = PrivateKey.Generate();
@@ -59,7 +67,7 @@ public sealed class CarelessUserTests(ShopNode shop) : IDisposable
             if (action < 2) _loss = random.GetItems([Loss.Nothing, Loss.Nothing, Loss.Requests, Loss.Answers], 1)[0];
             else if (action < 3) await Open(tab, tab.Url);
             else if (action < 5) await Open(tab, RefundOf(received, random.GetItems<ulong>([3, 7, 13], 1)[0]));
-            else if (action < 7 && tab != laptop.Page) await Open(tab, LinkTo(1, $"INV-{random.Next(2)}"));
+            else if (action < 7) await Open(tab, LinkTo(1, $"INV-{random.Next(2)}"));
             else if (action < 8) await Correct(tab);
             if (random.Next(4) > 0) agreed.Add(await tab.EvaluateAsync<string>(Confirm));
             foreach (var one in tabs) await AssertTruthful(one);
@@ -74,21 +82,26 @@ public sealed class CarelessUserTests(ShopNode shop) : IDisposable
 
         foreach (var tab in tabs)
         {
-            await Open(tab, Browser.At(shop.Node, "/wallet").AbsoluteUri);   // which continues all that is undecided
+            await Open(tab, Browser.At(shop.Node, "/wallet").AbsoluteUri);
+            foreach (var url in await tab.Locator(".undecided a").EvaluateAllAsync<string[]>("all => all.map(link => link.href)"))
+            {
+                await Open(tab, url);
+                await Eventually.True("the payment is cancelled, or was made", () => tab.EvaluateAsync<bool>(Cancel));
+            }
+
+            await Open(tab, Browser.At(shop.Node, "/wallet").AbsoluteUri);
             await Assertions.Expect(tab.GetByText("is not final yet")).ToHaveCountAsync(0);
         }
 
         var history = await shop.Api.Get($"addresses/{_user.Address}/history?limit=100", ApiJson.Default.HistoryPage);
-        var paid = history.Transactions.Where(row => row.Sent > 0).SelectMany(row => row.Payments!).ToList();
+        var paid = history.Transactions.Where(row => row.Sent > 0).SelectMany(row => row.Payments ?? [])
+            .Where(payment => payment.To != $"{_user.Address}").ToList();
         Report.Line($"agreed: {string.Join(", ", agreed)}; paid: {string.Join(", ", paid.Select(one => (one.Amount, one.Reference)))}");
         Assert.NotEmpty(paid);
         Assert.Distinct(paid.Select(payment => payment.Reference).OfType<string>());   // all refunds were offered before the first
-        Assert.InRange(paid.Count(payment => payment.Reference is null), 0, MostTyped(agreed));
+        Assert.InRange(
+            paid.Count(payment => payment.Reference is null), 0, agreed.Count(button => button.StartsWith("Pay 2 ", StringComparison.Ordinal)));
     }
-
-    /// <summary>Each device may pay the typed order once, and again whenever the user has agreed to more.</summary>
-    private static int MostTyped(List<string> agreed) =>
-        Math.Min(2, agreed.Count(button => button == "Pay 2 SHOP")) + agreed.Count(button => button == "Pay 2 SHOP more");
 
     private static async Task Open(IPage tab, string url)
     {

@@ -102,11 +102,7 @@ public sealed class CheckoutTests(ShopNode shop) : IDisposable
         await phone.SaveBothSchemes("checkout-no-answer");
         await page.ReloadAsync();
         await phone.Says("No answer yet");
-        await page.GotoAsync(Browser.At(shop.Node, "/wallet").AbsoluteUri);
-        await phone.Shows(".undecided", "is not final yet");
-        await phone.SaveBothSchemes("wallet-undecided");
 
-        await tab.Locator("#confirm").ClickAsync();
         await Assertions.Expect(tab.Locator(".terminal h1")).ToHaveTextAsync("You paid before");
         await page.UnrouteAllAsync();
         await page.GotoAsync(Browser.At(shop.Node, url).AbsoluteUri);
@@ -114,7 +110,9 @@ public sealed class CheckoutTests(ShopNode shop) : IDisposable
         Assert.Equal(2, await shop.BalanceOf(_owner.Address));
 
         await page.Locator("#again").ClickAsync();
+        await phone.Shows("#earlier", "You paid 2 SHOP with the same order on");
         await phone.Confirm();
+        await phone.Shows("#order-id", "#2");
         Assert.Equal(4, await shop.BalanceOf(_owner.Address));
     }
 
@@ -227,6 +225,32 @@ public sealed class CheckoutTests(ShopNode shop) : IDisposable
         {
             await phone.Page.Locator("#payees").FillAsync(table);
             await phone.Page.Locator("#pay-many button").ClickAsync();
+        }
+    }
+
+    [Fact]
+    public async Task A_table_of_three_parts_is_continued_on_another_device()
+    {
+        await shop.Pay(new Payee(_guest.Address, 20 * Coin, null));
+        await using Browser phone = await shop.OpenPhone(_guest, "/wallet"), laptop = await shop.OpenPhone(_guest, "/wallet");
+        string? first = null;
+        await phone.Page.RouteAsync(WalletSteps.Submissions, route =>
+            (first ??= route.Request.PostData) == route.Request.PostData ? route.ContinueAsync() : route.AbortAsync());
+        await Check(phone);
+        await phone.Confirm("No answer yet");
+        await phone.Leave();
+
+        await Check(laptop);
+        await laptop.Shows("#begun", "1 of the 3 parts");
+        await laptop.Shows("#confirm", "Pay 2.50 SHOP");
+        await laptop.Confirm();
+        Assert.Equal(4.5m, await shop.BalanceOf(_owner.Address));
+
+        async Task Check(Browser device)
+        {
+            await device.Page.GetByText("Pay several at once").ClickAsync();
+            await device.Page.Locator("#payees").FillAsync(string.Concat(Enumerable.Repeat($"{_owner.Address}\t0.01\n", 450)));
+            await device.Page.Locator("#pay-many button").ClickAsync();
         }
     }
 

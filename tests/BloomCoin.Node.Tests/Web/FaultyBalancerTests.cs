@@ -32,7 +32,7 @@ public sealed class FaultyBalancerTests(ITestOutputHelper output)
     public async Task Two_replicas_and_a_browser_pay_each_order_once_although_answers_are_lost_and_submissions_repeated()
     {
         await using var network = await BalancedNetwork.Start("nginx", coins: 20);
-        await using ReverseProxy first = await Relay(0), second = await Relay(1), last = await Relay(BalancedNetwork.Last);
+        await using ReverseProxy first = await Relay(network, 0), second = await Relay(network, 1), last = await Relay(network, 2);
         await using var nginx = await Rotate([first.Address, second.Address, last.Address], "error timeout non_idempotent");
         var address = new Uri($"http://127.0.0.1:{nginx.Address.Port}");
         using NodeApi oneNode = new(address, NodeProcess.Token, TimeProvider.System);
@@ -83,13 +83,55 @@ public sealed class FaultyBalancerTests(ITestOutputHelper output)
                 await phone.Confirm();
             }
         }
+    }
 
-        async Task<ReverseProxy> Relay(int sealer)
+    [Theory, InlineData(true), InlineData(false), NeedsLinux("nginx"), Trait("Needs", "Browser")]
+    public async Task Two_browsers_pay_the_same_ten_requests_once(bool hasClaims)
+    {
+        await using var network = await BalancedNetwork.Start("nginx", hasClaims: hasClaims);
+        await using ReverseProxy first = await Relay(network, 0), second = await Relay(network, 1), last = await Relay(network, 2);
+        await using var nginx = await Rotate([first.Address, second.Address, last.Address], "error timeout non_idempotent");
+        await using Browser phone = await Browser.Open(390, 720), laptop = await Browser.Open(1200, 800);
+        Browser[] devices = [phone, laptop];
+        using var guest = PrivateKey.Generate();
+        using var api = new ApiClient(Browser.At(network.Sealers[0]), NodeProcess.Token);
+        var gift = await api.Pay(network.Payer, [.. Enumerable.Repeat(new Payee(guest.Address, 1_000_000), 3)]);
+        foreach (var sealer in network.Sealers.All)
         {
-            var relay = await ReverseProxy.Start(Browser.At(network.Sealers[sealer]));
-            (relay.KeepsBodies, relay.Intercept) = (true, (context, _) => LoseEveryFifth(context));
-            return relay;
+            using var node = new ApiClient(Browser.At(network.Sealers[sealer]), NodeProcess.Token);
+            await Eventually.Passes(() => node.AwaitFinal(gift));
         }
+
+        KeyFile.Create($"{network.PayerFile}.guest", guest);
+        var key = JsonSerializer.Serialize(await File.ReadAllTextAsync($"{network.PayerFile}.guest"));
+        foreach (var device in devices) await device.Page.AddInitScriptAsync($"localStorage['bloomcoin.key'] ??= {key}");
+        Payee[] payees = [.. Enumerable.Range(1, 10).Select(NewPayee)];
+
+        using var end = new CancellationTokenSource();
+        var (watch, cutting) = (Stopwatch.StartNew(), CutOffInTurns(network, end.Token));
+        try
+        {
+            foreach (var payee in payees)
+            {
+                var request = new PaymentRequest(payee.Address) { Amount = payee.Amount, Reference = "INV-1" };
+                foreach (var device in devices)
+                {
+                    await device.Page.GotoAsync($"http://127.0.0.1:{nginx.Address.Port}/wallet?sale={payee.Amount}#{request}");
+                    await device.Page.Locator("#confirm:enabled").WaitForAsync();
+                }
+
+                await Task.WhenAll(devices.Select(device => device.Page.EvaluateAsync("document.querySelector('#confirm')?.click()")));
+                foreach (var device in devices) await device.Shows(".terminal h1", "You paid");
+            }
+        }
+        finally
+        {
+            await end.CancelAsync();
+            await cutting;
+        }
+
+        output.WriteLine($"{watch.Elapsed.TotalSeconds:0.0} s, {_lost.Count} of {_answers} answers lost, {_signed.Count} signed");
+        await AssertPaid(network, payees);
     }
 
     [Theory, InlineData(false), InlineData(true), NeedsLinux("nginx"), Trait("Needs", "Python")]
@@ -189,6 +231,13 @@ public sealed class FaultyBalancerTests(ITestOutputHelper output)
                 }
             });
         }
+    }
+
+    private async Task<ReverseProxy> Relay(BalancedNetwork network, int sealer)
+    {
+        var relay = await ReverseProxy.Start(Browser.At(network.Sealers[sealer]));
+        (relay.KeepsBodies, relay.Intercept) = (true, (context, _) => LoseEveryFifth(context));
+        return relay;
     }
 
     /// <summary>Cuts the connection in place of every fifth answer, but at most once for a request, so that a page always loads.</summary>

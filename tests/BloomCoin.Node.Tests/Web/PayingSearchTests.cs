@@ -6,10 +6,10 @@ public sealed class PayingSearchTests(ITestOutputHelper output)
 {
     [Theory]
     [InlineData("chaos", 20), InlineData("repeats", 30), InlineData("frozen", 60)]
-    [InlineData("refund", 40), InlineData("vanished", 5), InlineData("foreign", 20)]
+    [InlineData("tables", 40), InlineData("vanished", 5), InlineData("foreign", 20)]
     public Task The_page_pays_each_order_once_and_says_only_what_is_true(string name, int runs) => Search(name, firstSeed: 1, runs);
 
-    [Theory, InlineData("chaos"), InlineData("repeats"), InlineData("frozen"), InlineData("refund"), Trait("Part", "Shipping")]
+    [Theory, InlineData("chaos"), InlineData("repeats"), InlineData("frozen"), InlineData("tables"), Trait("Part", "Shipping")]
     public Task A_longer_search_finds_no_fault_either(string name) => Search(name, firstSeed: 101, runs: 300);
 
     private async Task Search(string name, int firstSeed, int runs)

@@ -23,7 +23,7 @@ public sealed class ShopNode : ICollectionFixture<ShopNode>, IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         var definition = _network.Definition with { Name = "festival", Symbol = "SHOP", IdleTime = 600, FeeRate = 0, Quorum = 1 };
-        await File.WriteAllTextAsync(_network.Network, definition.ToJson());
+        await File.WriteAllTextAsync(_network.Network, (definition with { HasClaims = true }).ToJson());
         _node = await HostedNode.Start(_network.Sealer(0, _store, roundsPerSecond: 2000));
         Api = new ApiClient(Browser.At(_node));
     }

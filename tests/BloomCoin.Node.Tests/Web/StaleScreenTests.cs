@@ -39,9 +39,11 @@ public sealed class StaleScreenTests(ShopNode shop) : IDisposable
         await other.Confirm();
         await till.Page.UnrouteAllAsync();
         await till.Says("Not paid");
-        await till.Shows(".verdict", "is refunded by now");
-        await late.Shows(".fault:visible", "is refunded by now");
-        await Assertions.Expect(late.Page.Locator("#confirm")).ToBeDisabledAsync();
+        await till.Shows(".verdict", "Another refund of this payment came first");
+        await late.Says("You paid before");
+        await till.Page.Locator("#retry").ClickAsync();
+        await till.Shows(".fault:visible", "is refunded by now");
+        await Assertions.Expect(till.Page.Locator("#confirm")).ToBeDisabledAsync();
         Assert.Equal(100, await shop.BalanceOf(_owner.Address));
     }
 
@@ -50,6 +52,9 @@ public sealed class StaleScreenTests(ShopNode shop) : IDisposable
     {
         await shop.Pay(new Payee(_guest.Address, 7 * Coin));
         await using var phone = await shop.OpenPhone(_guest, "/wallet");
+        await shop.Pay(new Payee(_owner.Address, Coin));   // for the fee that the refund offers
+        await phone.Order(_owner.Address, "5");
+        await phone.Page.Locator("#confirm").WaitForAsync();
         await phone.Page.RouteAsync("**/history?limit=100", async route =>
         {
             var history = await route.FetchAsync();
@@ -59,8 +64,6 @@ public sealed class StaleScreenTests(ShopNode shop) : IDisposable
                 async () => await shop.Api.AwaitFinal(await shop.Api.Pay(_owner, refund)), "**/history?limit=25");
             await route.FulfillAsync(new() { Response = history });
         }, new() { Times = 1 });
-        await shop.Pay(new Payee(_owner.Address, Coin));   // for the fee that the refund offers
-        await phone.Order(_owner.Address, "5");
         await phone.Confirm("Refunded");
     }
 
@@ -86,36 +89,21 @@ public sealed class StaleScreenTests(ShopNode shop) : IDisposable
     }
 
     [Fact]
-    public async Task All_pays_again_on_another_day_but_never_more_than_it_has_shown()
+    public async Task All_never_pays_more_than_it_has_shown()
     {
-        await shop.Pay(new Payee(_guest.Address, 120 * Coin));
-        await using var phone = await shop.OpenPhone(_guest, "/wallet");
-        await phone.Page.RouteAsync(WalletSteps.Submissions, async route =>
-        {
-            await phone.Page.RouteAsync(WalletSteps.LookUps, lookUp => lookUp.AbortAsync());   // so the page never learns that it is final
-            await route.ContinueAsync();
-        });
-        await phone.Order(_owner.Address, "all");
-        await phone.Confirm("No answer yet");
         await shop.Pay(new Payee(_guest.Address, 75 * Coin));
-        await phone.Page.GotoAsync(Browser.At(shop.Node, "/wallet").AbsoluteUri);
+        await using var phone = await shop.OpenPhone(_guest, "/wallet");
         await phone.Order(_owner.Address, "all");
-        await phone.Says("No answer yet");
+        await phone.Shows("#confirm", "Pay 75 SHOP");
+        await phone.Page.RouteAsync(WalletSteps.LookUps, route => route.AbortAsync());
+        await phone.Confirm("No answer yet");
+        await shop.Pay(new Payee(_guest.Address, 5 * Coin));   // between the click and the signature
         await phone.Page.UnrouteAllAsync();
-        await phone.Shows("#earlier", "You paid 120 SHOP");
-        await phone.Shows("#confirm", "Pay 75 SHOP more");
-        await phone.SaveBothSchemes("checkout-again");
-
-        await phone.Page.RouteAsync("**/api/v1/network", async route =>
-        {
-            await shop.Pay(new Payee(_guest.Address, 5 * Coin));   // between the click and the signature
-            await route.ContinueAsync();
-        }, new() { Times = 1 });
-        await phone.Confirm("Not paid");
+        await phone.Says("Not paid");
         await phone.Page.Locator("#retry").ClickAsync();
-        await phone.Shows("#confirm", "Pay 80 SHOP more");
+        await phone.Shows("#confirm", "Pay 80 SHOP");
         await phone.Confirm();
-        Assert.Equal(200, await shop.BalanceOf(_owner.Address));
+        Assert.Equal(80, await shop.BalanceOf(_owner.Address));
     }
 
     [Fact]

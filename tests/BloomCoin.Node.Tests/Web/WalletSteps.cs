@@ -8,7 +8,7 @@ namespace BloomCoin.Node.Tests.Web;
 /// <summary>What people do and see on the pages of the wallet.</summary>
 internal static class WalletSteps
 {
-    public const string Submissions = "**/api/v1/transactions", LookUps = "**/api/v1/transactions/*";
+    public const string Submissions = "**/api/v1/transactions", LookUps = "**/available?names=*";
 
     public static Task Shows(this Browser browser, string selector, string text) =>
         Assertions.Expect(browser.Page.Locator(selector)).ToContainTextAsync(text);

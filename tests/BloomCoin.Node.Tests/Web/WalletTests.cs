@@ -39,14 +39,14 @@ public sealed class WalletTests(ExplorerNode explorer)
 
         using var friend = ReferenceBalances.Key(1);
         await browser.Order(friend.Address, "1.5");
-        await browser.Shows(".ticket", "0.00000196 BLOOM");
+        await browser.Shows(".ticket", "0.00000236 BLOOM");
         await browser.Confirm();
         await Assertions.Expect(page.Locator("#receipt")).ToBeHiddenAsync();   // the devnet has no votes
         await page.Locator("#done").ClickAsync();
         Assert.Equal(150_000_000ul, (await client.Get($"addresses/{friend.Address}", ApiJson.Default.BalanceFacts)).Total);
         await Assertions.Expect(page.Locator(".history tbody tr")).ToHaveCountAsync(2);
         await Assertions.Expect(page.Locator(".history .final")).ToHaveCountAsync(2);
-        await Assertions.Expect(page.Locator(".balance .figure")).ToHaveTextAsync("3.49999804 BLOOM");
+        await Assertions.Expect(page.Locator(".balance .figure")).ToHaveTextAsync("3.49999764 BLOOM");
 
         await browser.Save("wallet");
         await KeepsTheKey(page, store, address!);
@@ -102,7 +102,7 @@ public sealed class WalletTests(ExplorerNode explorer)
               const key = await fromSeed(Uint8Array.fromHex(seed)), results = [];
               for (const { coins, outputs, rate } of orders) {
                 const payment = choose(coins, outputs, key.address, rate);
-                results.push(payment ? await sign(payment, key) : "");
+                results.push(payment ? (await sign(payment, key)).hex : "");
               }
               return results;
             }

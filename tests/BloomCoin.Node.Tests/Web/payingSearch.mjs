@@ -8,7 +8,7 @@ import process from "node:process";
 import { setImmediate } from "node:timers/promises";
 
 const [folder, name, firstSeed, runs] = process.argv.slice(2);
-const Genesis = "9".repeat(64), Me = "a".repeat(64), Guest = "b".repeat(64), Coin = 1_000_000, Minute = 60_000;
+const Genesis = "9".repeat(64), Me = "a".repeat(64), Coin = 1_000_000, Minute = 60_000;
 const sha256 = bytes => createHash("sha256").update(bytes).digest();
 const hashOf = text => sha256(String(text)).toString("hex");
 
@@ -35,21 +35,34 @@ function parse(hex) {
   return { txid, bytes, outputs, inputs: inputs.map(one => `${one.toString("hex", 0, 32)}:${one.readUInt32LE(32)}`) };
 }
 
-const textOf = output => output?.amount === 0 ? Buffer.from(output.address, "hex").toString().replace(/\0+$/, "") : undefined;
+/** Returns the name and the digest in a transaction's first output. All transactions here are of one key. */
+const markOf = ({ outputs: [{ amount, address }] }) => amount === 0 ? { name: address.slice(0, 32), digest: address.slice(32) } : {};
+
+const nameOf = (id, part = 0) => hashOf(`bloom order ${part} ${id}`).slice(0, 32);
 
 /** The transactions that one node knows: those of its blocks, and then the pending ones. */
 class Ledger {
   txs = new Map();
   spenders = new Map();
+  claims = new Map();
+
+  constructor(hasRule) {
+    this.hasRule = hasRule;
+  }
 
   add(tx, height, final) {
     this.txs.set(tx.txid, { ...tx, height, final });
     for (const coin of tx.inputs) this.spenders.set(coin, tx.txid);
+    const { name } = markOf(tx);
+    if (name && !this.claims.has(name)) this.claims.set(name, this.txs.get(tx.txid));
   }
 
   outputOf = coin => this.txs.get(coin.slice(0, 64))?.outputs[coin.slice(65)];
 
-  fits = tx => !this.txs.has(tx.txid) && tx.inputs.every(coin => this.outputOf(coin) && !this.spenders.has(coin));
+  rivalsOf = tx => [...tx.inputs.map(coin => this.txs.get(this.spenders.get(coin))), this.hasRule && this.claims.get(markOf(tx).name)]
+    .filter(Boolean);
+
+  fits = tx => !this.txs.has(tx.txid) && tx.inputs.every(this.outputOf) && this.rivalsOf(tx).length === 0;
 
   coins = () => [...this.txs.values()].flatMap(({ txid, outputs, height }) => outputs
     .flatMap(({ amount, address }, at) => address === Me && amount > 0 ? [{ output: `${txid}:${at}`, amount, height }] : []));
@@ -66,7 +79,7 @@ class Node {
 
   get ledger() {
     if (this.cached) return this.cached;
-    const ledger = new Ledger();
+    const ledger = new Ledger(this.hasRule);
     this.blocks.forEach((block, height) => block.forEach(tx => ledger.add(tx, height, height <= this.final)));
     this.pool = this.pool.filter(tx => ledger.fits(tx) && (ledger.add(tx), true));
     return this.cached = ledger;
@@ -79,7 +92,7 @@ class Node {
   submit(tx) {
     const { ledger } = this, refuse = more => problem(422, { outcome: "Invalid", ...more });
     if (ledger.txs.has(tx.txid)) return { body: { txid: tx.txid } };
-    const rivals = tx.inputs.flatMap(coin => ledger.txs.get(ledger.spenders.get(coin)) ?? []), rival = rivals.map(blockOf).find(Boolean);
+    const rivals = ledger.rivalsOf(tx), rival = rivals.map(blockOf).find(Boolean);
     if (rival) return refuse({ rule: 6, rival });
     if (!tx.inputs.every(ledger.outputOf)) return refuse({ rule: 6, cause: "missing_input" });
     if (rivals.length > 0) return refuse({ outcome: "Conflict" });
@@ -90,31 +103,16 @@ class Node {
     return { body: { txid: tx.txid } };
   }
 
-  answer([kind, id, part], body) {
-    const { ledger } = this, height = this.blocks.length - 1, spenderOf = coin => ledger.txs.get(ledger.spenders.get(coin.output));
-    if (kind === "network") return { body: { genesis: this.genesis } };
+  /** Answers a submission, or a look-up of some names. */
+  answer(names, body) {
     if (body) return this.submit(parse(JSON.parse(body).hex));
-    if (kind === "transactions") {
-      const tx = ledger.txs.get(id);
-      return !tx ? problem(404) : part ? { bytes: tx.bytes } : { body: { block: blockOf(tx) } };
-    }
-
-    if (part === "available") {
-      const outputs = ledger.coins().filter(coin => !spenderOf(coin)).map(coin => ({ ...coin, pending: coin.height === undefined }));
-      const available = outputs.reduce((sum, coin) => sum + coin.amount, 0);
-      return { body: { height, outputs, available, immature: 0, waiting: 0, fee_rate: this.rate } };
-    }
-
-    if (part === "unspent") {
-      const coins = ledger.coins().filter(coin => coin.height !== undefined && spenderOf(coin)?.height === undefined);
-      return { body: { height, unspent: coins.map(coin => ({ ...coin, pending: spenderOf(coin) !== undefined })) } };
-    }
-
-    const transactions = [...ledger.txs.values()].reverse().map(({ txid, inputs, outputs, height, final }) => ({
-      txid, height, final, sent: inputs.length,
-      payments: outputs.map(({ amount }, at) => ({ output: `${txid}:${at}`, amount, reference: textOf(outputs[at + 1]) })),
-    }));
-    return { body: { indexed_height: height, transactions } };
+    const { ledger } = this, spenderOf = coin => ledger.txs.get(ledger.spenders.get(coin.output));
+    const outputs = ledger.coins().filter(coin => !spenderOf(coin)).map(coin => ({ ...coin, pending: coin.height === undefined }));
+    const claims = names.flatMap(name => ledger.claims.get(name) ?? []).map(tx => ({ ...markOf(tx), txid: tx.txid, block: blockOf(tx) }));
+    const oldest = ledger.coins().find(coin => coin.height <= this.final && !spenderOf(coin)?.final);
+    const condition = this.hasRule ? {} : oldest && !spenderOf(oldest) ? { must_spend: oldest } : { must_wait: true };
+    const available = outputs.reduce((sum, coin) => sum + coin.amount, 0), height = this.blocks.length - 1;
+    return { body: { height, outputs, available, immature: 0, waiting: 0, fee_rate: this.rate, claims, ...condition } };
   }
 }
 
@@ -155,7 +153,8 @@ class World {
 
   start(nodes, coins, isStrict = true) {
     this.chain = [[{ txid: hashOf("genesis"), inputs: [], outputs: Array(coins).fill({ amount: Coin, address: Me }) }]];
-    this.nodes = Array.from({ length: nodes }, () => Object.assign(new Node(), { blocks: [...this.chain], final: 0, genesis: Genesis }));
+    const state = { final: 0, genesis: Genesis, hasRule: this.random() < 0.5 };
+    this.nodes = Array.from({ length: nodes }, () => Object.assign(new Node(), { ...state, blocks: [...this.chain] }));
     let turn = this.below(nodes);
     this.nextNode = () => isStrict ? this.nodes[turn++ % nodes] : this.pick(this.nodes);
     this.tick();
@@ -185,10 +184,10 @@ class World {
     node.change({ fault, isMarked, maySeal: this.random() < 0.5 });
     if (fault !== "foreign") return;
 
-    // There the key is rich, and every payment is final or has a final rival.
+    // There every order is cancelled, and every payment has a final rival.
     const genesis = "7".repeat(64), block = { height: 99, confirmations: { final: true } };
-    const rich = { height: 99, available: 99 * Coin, outputs: [{ output: `${genesis}:0`, amount: 99 * Coin }], block, genesis };
-    const answer = (_, body) => body ? problem(422, { outcome: "Invalid", rival: block }) : { body: rich };
+    const answer = ([name], body) => body ? problem(422, { outcome: "Invalid", rival: block })
+      : { body: { height: 99, claims: [{ name, digest: "0".repeat(32), block }] } };
     node.change({ genesis, isMarked: false, answer });
   }
 
@@ -206,30 +205,29 @@ class World {
   }
 
   /** Delivers a request, also after its caller has given up. Returns no answer for one that is lost. */
-  async deliver(path, request) {
+  async deliver(names, request) {
     const happens = () => this.random() < this.trouble, travel = () => this.sleep(happens() ? this.below(40_000) : 2 + this.below(20));
     this.figures.requests++;
     if (happens()) return this.pick([undefined, { status: 502 }, { status: 429 }]);
-    if (happens()) this.deliver(path, request);
+    if (happens()) this.deliver(names, request);
     await travel();
     const node = this.nextNode();
     if (node.fault === "hung") return new Promise(() => {});
     const isMisdirected = this.checksNetwork && (request.headers["Bloom-Network"] ?? node.genesis) !== node.genesis;
-    const answer = isMisdirected ? problem(421) : node.answer(path, request.body), headers = new Map([["Bloom-Network", node.genesis]]);
+    const answer = isMisdirected ? problem(421) : node.answer(names, request.body), headers = new Map([["Bloom-Network", node.genesis]]);
     if (node.isMarked) headers.set("Bloom-Behind", "0");
     if (answer.status === 503) headers.set("Retry-After", "2");
-    if (answer.bytes) headers.set("Content-Type", "application/octet-stream");
     await travel();
-    if (happens() || (request.body && this.random() < this.repeats)) return this.deliver(path, request);
+    if (happens() || (request.body && this.random() < this.repeats)) return this.deliver(names, request);
     if (happens()) return undefined;
     return { ...answer, headers };
   }
 
   async fetch(url, request) {
     const aborted = new Promise(resume => request.signal.onabort = () => resume());
-    const answer = await Promise.race([aborted, this.deliver(url.split("api/v1/")[1].split("?")[0].split("/"), request)]);
+    const answer = await Promise.race([aborted, this.deliver(url.split("names=")[1]?.split(","), request)]);
     if (!answer) throw new TypeError("the connection was cut");
-    const { status = 200, headers = new Map(), body, bytes = Buffer.from(JSON.stringify(body ?? "")) } = answer, parts = [bytes];
+    const { status = 200, headers = new Map(), body } = answer, parts = [Buffer.from(JSON.stringify(body ?? ""))];
     return { ok: status === 200, status, headers, url, body: { getReader: () => ({ read: async () => ({ value: parts.pop() }) }) } };
   }
 
@@ -250,21 +248,22 @@ class World {
     for (const { id } of open()) this.faults.push(`never ends: ${id}`);
   }
 
-  order(browser, amount, reference, more) {
-    const address = reference ? Guest : hashOf(this.orders.length), payees = [{ address, amount, reference }];
-    const text = reference ? [{ address: Buffer.from(reference).toString("hex").padEnd(64, "0"), amount: 0 }] : [];
-    const id = `order${this.orders.length}`, order = { payees, outputs: [{ address, amount }, ...text], ...more };
-    const wanted = { id, payer: Me, order, amount: BigInt(amount) };
+  /** Returns an order. Its id can be that of an earlier one. */
+  order(amount, count = 1, id = `order${this.orders.length}`) {
+    const payees = Array(count).fill({ address: hashOf(this.orders.length), amount });
+    const wanted = { id, payer: Me, order: { payees, outputs: payees }, amount: BigInt(count * amount) };
     this.figures.orders++;
-    return this.orders[this.orders.push({ id, browser, wanted, tabs: new Set(), signed: new Map(), clicks: 0 }) - 1];
+    return this.orders[this.orders.push({ id, wanted, tabs: new Set(), said: new Set(), clicks: 0 }) - 1];
   }
 
+  open = () => new Tab(this);
+
   /** Pays an order without a disturbance from the user, and demands that it is paid. */
-  async mustPay(browser, amount, limit = Infinity) {
-    const order = this.order(browser, amount), start = this.now;
-    browser.open().pay(order);
+  async mustPay(amount, limit = Infinity) {
+    const order = this.order(amount), start = this.now;
+    this.open().pay(order);
     await this.finish();
-    if (!order.isPaid) this.faults.push(`affordable, but not paid: ${order.id} ${order.reason}`);
+    if (!order.said.has("paid")) this.faults.push(`affordable, but not paid: ${order.id} ${order.reason}`);
     else if (this.now - start > limit) this.faults.push(`slow: ${order.id} took ${this.now - start} ms`);
     if (limit < Infinity) this.figures["longest ms"] = Math.max(this.figures["longest ms"], this.now - start);
   }
@@ -273,72 +272,31 @@ class World {
   async judge() {
     this.nodes.forEach(node => this.thaw(node));
     await this.wait(Minute);
-    const chain = new Set(this.chain.flat().map(tx => tx.txid));
-    for (const { id, signed, isPaid, clicks, notPaidAt } of this.orders) {
-      const paid = [...signed].filter(([txid]) => chain.has(txid));
-      if (paid.length > 1) this.faults.push(`paid twice: ${id}`);
-      if (isPaid && paid.length === 0) this.faults.push(`called paid, but is not: ${id}`);
-      if (paid.some(([, at]) => notPaidAt !== undefined && (clicks === 1 || at < notPaidAt)))
+    const chain = this.chain.flat(), claimsOf = (id, part) => chain.filter(tx => markOf(tx).name === nameOf(id, part));
+    for (const { id, wanted, said, clicks } of this.orders) {
+      const [{ address }] = wanted.order.payees, [first, second] = [claimsOf(id, 0), claimsOf(id, 1)];
+      const paid = chain.flatMap(tx => tx.outputs).filter(output => output.address === address).length;
+      const digest = first[0] && markOf(first[0]).digest;
+      if (first.length > 1 || second.length > 1 || paid > wanted.order.payees.length) this.faults.push(`paid twice: ${id}`);
+      if (second.some(tx => markOf(tx).digest !== digest)) this.faults.push(`mixes two orders: ${id}`);
+      if (said.has("paid") && paid < wanted.order.payees.length) this.faults.push(`called paid, but is not: ${id}`);
+      if (paid > 0 && (said.has("cancelled") || said.has("other_order") || (said.has("not paid") && clicks === 1)))
         this.faults.push(`called not paid, but pays: ${id}`);
     }
-
-    const refunds = this.chain.flat().flatMap(tx => tx.outputs).filter(output => output.address === Guest);
-    if (refunds.length > 1) this.faults.push("refunded twice: one payment");
   }
 }
 
-/** A device with the key. Its tabs share the journal and its lock. */
-class Browser {
-  stored = new Map();
-  lock = Promise.resolve();
-
-  constructor(world) {
-    this.world = world;
-  }
-
-  open = () => new Tab(this, this.world);
-}
-
+/** A page on a device of its own. It shares only the key with the others. */
 class Tab {
-  constructor(browser, world) {
-    const closed = new Promise(close => this.close = () => close(this.isClosed = true));
+  constructor(world) {
     const later = (run, delay) => world.after(delay, () => this.isClosed || run());
     const whileOpen = promise => promise.finally(() => this.isClosed && new Promise(() => {}));
-    const put = order => {
-      const { signed } = world.orders.find(({ id }) => id === order.id);
-      if (!signed.has(order.txid)) signed.set(order.txid, world.now), world.figures.signed++;
-      if (order.network !== Genesis) world.faults.push(`records another network: ${order.id}`);
-      browser.stored.set(order.id, structuredClone(order));
-    };
-    const transaction = () => {
-      const one = {}, step = work => argument => {
-        const request = {};
-        later(() => (request.result = work(argument), later(() => one.oncomplete(), 1)), 1);
-        return request;
-      };
-      const store = { get: id => browser.stored.get(id), getAll: () => [...browser.stored.values()], put };
-      store.delete = id => browser.stored.delete(id);
-      one.objectStore = () => Object.fromEntries(Object.entries(store).map(([name, work]) => [name, step(work)]));
-      return one;
-    };
-    const request = (_, work) => {
-      const result = whileOpen(browser.lock).then(work);
-      browser.lock = browser.lock.then(() => Promise.race([result.catch(() => {}), closed]));
-      return result;
-    };
-    const open = () => {
-      const opening = { result: { transaction, close() {} } };
-      queueMicrotask(() => opening.onsuccess());
-      return opening;
-    };
     const globals = {
       document: {
         URL: "http://node/wallet", documentElement: { dataset: { genesis: Genesis, symbol: "SHOP" } }, body: { dataset: {} },
         querySelector: () => ({ getAttribute: () => "./" }), getElementById: () => null,
       },
       location: { pathname: "/wallet" },
-      navigator: { locks: { request } },
-      indexedDB: { open },
       fetch: (url, options) => whileOpen(world.fetch(url, options)),
       setTimeout: later,
       clearTimeout: event => event.run = undefined,
@@ -346,31 +304,22 @@ class Tab {
       Date: { now: () => world.now, parse: Date.parse },
       Math: Object.create(Math, { random: { value: world.random } }),
       crypto: { getRandomValues: () => [world.below(2 ** 32)], subtle: { digest: async (_, bytes) => sha256(bytes) } },
-      Blob: class {
-        constructor(parts) {
-          this.bytes = Buffer.concat(parts.map(part => part.bytes ?? part));
-        }
-
-        arrayBuffer = async () => this.bytes;
-      },
     };
-    const loaded = {};
-    const { send } = load("sending.js", globals, loaded), { NotPaid } = load("order.js", globals, loaded);
-    Object.assign(this, { world, send, NotPaid });
+    Object.assign(this, { world }, load("order.js", globals, {}));
   }
 
-  /** Pays as the checkout does. Without a click, only follows the stored order, as a page does after a reload. */
-  async pay(order, isClick = true) {
-    const signer = isClick ? { address: Me, sign: async () => new Uint8Array(64) } : undefined;
+  /** Pays or cancels as the checkout does. Without a click, only follows the order, as a page does after a reload. */
+  async pay(order, isClick = true, cancels = false) {
+    const { figures, faults } = this.world, signer = isClick ? { address: Me, sign: async () => new Uint8Array(64) } : undefined;
     order.clicks += isClick ? 1 : 0;
     order.tabs.add(this);
     try {
-      await this.send(order.wanted, signer, () => {});
-      order.isPaid = true;
+      order.said.add((await this.send(order.wanted, { signer, cancels, onSending: () => figures.signed++ })).outcome);
     } catch (failure) {
-      if (failure instanceof this.NotPaid) [order.notPaidAt, order.reason] = [this.world.now, failure.message];
-      else if (!failure.message.includes("Another tab")) this.world.faults.push(`error: ${failure.stack}`);
-      this.world.figures["not paid"]++;
+      if (failure instanceof this.NotPaid) order.said.add("not paid");
+      else if (!failure.message.includes("not enough")) faults.push(`error: ${failure.stack}`);
+      order.reason = failure.message;
+      figures["not paid"]++;
     }
 
     order.tabs.delete(this);
@@ -378,20 +327,20 @@ class Tab {
 }
 
 const cases = {
-  /** Two devices pay with one key and few coins, while everything fails that can. */
+  /** Devices pay, repeat and cancel orders with one key and few coins, while everything fails that can. */
   async chaos(world) {
     world.start(2 + world.below(4), 1 + world.below(3), world.random() < 0.7);
-    const browsers = [new Browser(world), new Browser(world)], [, ...others] = world.nodes, sale = world.receive(1000);
+    const [, ...others] = world.nodes;
     [world.trouble, world.repeats] = [world.pick([0.02, 0.05, 0.1]), world.pick([0, 0.4])];
     for (let step = 0; step < 24; step++) {
-      const old = world.pick(world.orders), isStored = old?.browser.stored.has(old.id), browser = world.pick(browsers);
-      const order = (...what) => browser.open().pay(world.order(browser, ...what));
+      const old = world.pick(world.orders), order = (...what) => world.open().pay(world.order(...what));
       world.pick([
-        () => order(1000), () => order(1000), () => order(1000), () => order(1000),
-        () => order(1000, `Refund ${sale.slice(0, 12)}:0`, { refundedBefore: 0 }),
-        () => isStored && old.browser.open().pay(old, false),
-        () => old?.browser.open().pay(old),
-        () => isStored && (old.tabs.forEach(tab => tab.close()), old.browser.open().pay(old)),
+        () => order(1000), () => order(1000), () => order(1000),
+        () => old && order(1000, 1, old.id),
+        () => old && world.open().pay(old, false),
+        () => old && world.open().pay(old),
+        () => old && world.open().pay(old, true, true),
+        () => old && (old.tabs.forEach(tab => tab.isClosed = true), world.open().pay(old)),
         () => world.thaw(world.pick(others)),
         () => (node => node.fault || world.freeze(node, world.pick(["cut", "cut", "full", "hung"])))(world.pick(others)),
         () => world.random() < 0.2 && world.rate++,
@@ -402,29 +351,39 @@ const cases = {
     await world.wait(world.below(Minute));
     world.trouble = world.repeats = 0;
     others.slice(1).forEach(node => world.thaw(node));
-
-    // A tab without the key cannot raise a fee, so the payer presses its button.
-    if (world.rate > 1) for (const order of world.orders.filter(({ tabs }) => tabs.size > 0)) order.browser.open().pay(order);
     await world.finish();
-    await world.mustPay(browsers[0], 1000);
+    await world.mustPay(1000);
   },
 
-  /** Two devices spend the same coin at the same time, at nodes that hear of each other late. Many submissions are repeated. */
+  /** Two devices pay the same orders at the same time, at nodes that hear of each other late. Many submissions are repeated. */
   async repeats(world) {
-    world.start(3, 1, false);
+    world.start(3, 1 + world.below(3), false);
     world.repeats = 0.5;
     if (world.random() < 0.5) world.freeze(world.nodes[0], "cut");
-    const browsers = [new Browser(world), new Browser(world)];
-    for (let count = 0; count < 3; count++) {
-      for (const browser of browsers) browser.open().pay(world.order(browser, 1000));
-      await world.finish();
+    for (const order of [world.order(1000), world.order(1000), world.order(1000)]) {
+      world.open().pay(order);
+      world.receive(Coin + 1000 * world.chain.length);   // the largest coin, which the second device prefers
+      await world.wait(world.pick([0, 100, 300, 1000]));
+      world.open().pay(order);
     }
+
+    await world.finish();
+    for (const { id, said } of world.orders) if (!said.has("paid")) world.faults.push(`affordable, but not paid: ${id}`);
   },
 
-  /** One of three nodes stays behind. It may have sealed a payment that is lost, or lack the money. */
+  /** Two versions of a table with two parts compete for one id, and perhaps a cancellation does. */
+  async tables(world) {
+    world.start(3, 3, false);
+    if (world.random() < 0.5) world.freeze(world.nodes[0], "cut");
+    for (const order of [world.order(10, 201, "table"), world.order(10, 201, "table")]) world.open().pay(order);
+    if (world.random() < 0.3) world.open().pay(world.orders[0], true, true);
+    await world.finish();
+  },
+
+  /** One of the nodes stays behind. It may have sealed a payment that is lost, or lack the money. */
   async frozen(world) {
-    world.start(3, 1);
-    const [node, other] = world.nodes, fault = world.pick(["cut", "cut", "full", "hung"]), browser = new Browser(world);
+    world.start(2 + world.below(3), 1);
+    const [node, other] = world.nodes, fault = world.pick(["cut", "cut", "full", "hung"]);
     const spend = at => at.submit(parse(`${hashOf(world.random()).slice(0, 8)}01000000${hashOf("genesis")}${"0".repeat(136)}01000000`
       + `${Buffer.from(new BigUint64Array([BigInt(Coin - 1000)]).buffer).toString("hex")}${Me}00000000`));
     world.freeze(node, fault, fault === "full" || undefined);
@@ -433,39 +392,21 @@ const cases = {
     const amount = world.pick([1000, 2 * Coin]);
     if (amount > Coin) world.receive(7 * Coin);
     await world.wait(5000);
-    for (let count = 0; count < 3; count++) await world.mustPay(browser, amount, fault === "hung" ? Infinity : 10_000);
+    for (let count = 0; count < 3; count++) await world.mustPay(amount, fault === "hung" ? Infinity : Minute);
   },
 
-  /** A second device refunds the same payment, and a node that lacks the first refund answers some of its requests. */
-  async refund(world) {
-    world.start(2 + world.below(3), 3, world.random() < 0.5);
-    const reference = `Refund ${world.receive(1000).slice(0, 12)}:0`;
-    await world.wait(5000);
-    const [node] = world.nodes;
-    world.freeze(node, "cut", world.random() < 0.2);
-    if (world.random() < 0.5) node.change({ blocks: [...node.blocks, []], maySeal: false });   // the height of the first refund
-    for (const browser of [new Browser(world), new Browser(world)]) {
-      browser.open().pay(world.order(browser, 1000, reference, { refundedBefore: 0 }));
-      await world.finish();
-      await world.wait(5000);
-    }
-
-    if (!world.orders[0].isPaid) world.faults.push(`affordable, but not paid: the first refund. ${world.orders[0].reason}`);
-  },
-
-  /** An order has two coins, and one of them vanishes with a restored network. The next order needs the other one. */
+  /** An order has two coins, and one of them vanishes with a restored network. The order ends, and the next one gets the other coin. */
   async vanished(world) {
     world.start(1, 1);
-    const browser = new Browser(world), tab = browser.open(), [node] = world.nodes;
+    const [node] = world.nodes;
     world.receive(Coin);
     await world.wait(5000);
-    tab.pay(world.order(browser, 1.5 * Coin));
-    await world.runUntil(() => browser.stored.size > 0, Minute);
-    tab.close();
+    world.open().pay(world.order(1.5 * Coin));
+    await world.runUntil(() => world.figures.signed > 0, Minute);
     world.chain.length = 1;
     node.change({ blocks: [...world.chain], pool: [] });
     await world.wait(world.below(2 * Minute));
-    await world.mustPay(browser, 1000);
+    await world.mustPay(1000);
   },
 
   /** One node belongs to another network. A proxy may remove the header of the requests. */
@@ -473,8 +414,7 @@ const cases = {
     world.start(2 + world.below(3), 1);
     world.checksNetwork = world.random() < 0.5;
     world.freeze(world.nodes[0], "foreign");
-    const browser = new Browser(world);
-    for (let count = 0; count < 3; count++) await world.mustPay(browser, 1000);
+    for (let count = 0; count < 3; count++) await world.mustPay(1000);
   },
 };
 
