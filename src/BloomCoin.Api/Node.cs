@@ -253,4 +253,8 @@ public sealed record PaymentEventFacts(
     /// <summary>The address that paid; null if several addresses paid together. An undone payment may lack it.</summary>
     [JsonPropertyName("payer")]
     public string? Payer { get; init; }
+
+    /// <summary>The time of its block, in UTC; null if it is in none.</summary>
+    [JsonPropertyName("time")]
+    public string? Time { get; init; }
 }

@@ -75,11 +75,11 @@ internal sealed class Customers(NodeApi[] gateways) : IDisposable
     /// <summary>Gets money from the treasury as at least this many coins, and waits until they are final.</summary>
     private async Task Withdraw(PrivateKey treasury, int coins, CancellationToken stop)
     {
-        using var wallet = new BloomWallet(Node, treasury, new MemoryJournal());
+        using var wallet = new BloomWallet(Node, treasury);
         Payee[] payees =
             [.. Enumerable.Range(0, coins).Select(coin => new Payee(_keys[coin % _keys.Length].Address, Funds / (ulong)coins))];
-        await wallet.Pay("customers", new WalletOrder(payees), stop);
-        foreach (var transaction in await wallet.ListTransactions("customers", stop))
+        var payout = await wallet.Pay($"customers {_keys[0].Address}", new WalletOrder(payees), stop);
+        foreach (var transaction in payout.Parts.Select(part => part.Transaction))
         {
             foreach (var (index, output) in transaction.Outputs.Index())
             {

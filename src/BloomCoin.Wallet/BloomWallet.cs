@@ -1,19 +1,20 @@
 using System.Diagnostics;
 using BloomCoin.Chain;
 using BloomCoin.Keys;
+using BloomCoin.Wallet.Journals;
 using BloomCoin.Wallet.Paying;
 
 namespace BloomCoin.Wallet;
 
 /// <summary>Pays from one key, each order exactly once (spec/payments 4), and follows the payments to that key.</summary>
-/// <remarks>All members are thread-safe. Disposing the wallet does not dispose its node, key or journal.</remarks>
-/// <param name="node">The node. The same journal can be continued at any node of the network.</param>
-/// <param name="key">The key that pays.</param>
-/// <param name="journal">Where the signed transactions are stored.</param>
-public sealed class BloomWallet(IWalletNode node, PrivateKey key, IPaymentJournal journal) : IDisposable
+/// <remarks>
+/// The network remembers the ids, so any number of programs can share a key and nothing else. All members are thread-safe. Disposing the
+/// wallet does not dispose its node, key or journal.
+/// </remarks>
+public sealed class BloomWallet : IDisposable
 {
     /// <summary>The most characters of an id.</summary>
-    public const int MaxIdLength = 200;
+    public const int MaxIdLength = Marks.MaxIdLength;
 
     /// <summary>The name of the <see cref="ActivitySource"/> that has a span for each call that pays.</summary>
     public const string TraceSource = "BloomCoin.Wallet";
@@ -21,17 +22,33 @@ public sealed class BloomWallet(IWalletNode node, PrivateKey key, IPaymentJourna
     private static readonly ActivitySource Traces = new(TraceSource);
 
     private readonly Lock _lock = new();
-    private Tuple<string, string>? _network;
-    private Task? _journalCheck;
+    private readonly IWalletNode _node;
+    private readonly PrivateKey _key;
+    private readonly IPaymentJournal? _journal;
+    private string? _journalWarning;
 
     /// <summary>Creates a wallet that uses the HTTP API of a node.</summary>
-    public BloomWallet(NodeApi node, PrivateKey key, IPaymentJournal journal)
+    /// <param name="node">The node.</param>
+    /// <param name="key">The key that pays.</param>
+    public BloomWallet(NodeApi node, PrivateKey key)
+        : this(node, key, journal: null)
+    {
+    }
+
+    /// <inheritdoc cref="BloomWallet(NodeApi, PrivateKey)"/>
+    /// <param name="node">The node.</param>
+    /// <param name="key">The key that pays.</param>
+    /// <param name="journal">The journal of the ids that were paid without marks; null if there are none.</param>
+    public BloomWallet(NodeApi node, PrivateKey key, IPaymentJournal? journal)
         : this(new HttpWalletNode(node), key, journal) => (Time, OnNote) = (node.Reader.Time, node.OnNote);
+
+    internal BloomWallet(IWalletNode node, PrivateKey key, IPaymentJournal? journal = null) =>
+        (_node, _key, _journal) = (node, key, journal);
 
     /// <summary>The clock for pauses and time limits.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
-    /// <summary>Receives a line whenever a payment has to wait, joins coins or is made again, and if the journal is new.</summary>
+    /// <summary>Receives a line whenever a payment has to wait, joins coins or is tried again.</summary>
     /// <remarks>Over HTTP, it also receives the lines of <see cref="NodeApi.OnNote"/>, which is its default.</remarks>
     public Action<string>? OnNote
     {
@@ -39,16 +56,23 @@ public sealed class BloomWallet(IWalletNode node, PrivateKey key, IPaymentJourna
         init
         {
             field = value;
-            if (value is not null) (node as HttpWalletNode)?.SendNotesTo(value);
+            if (value is not null) (_node as HttpWalletNode)?.SendNotesTo(value);
         }
     }
 
+    /// <inheritdoc cref="Payer.Random"/>
+    internal Random Random { get; init; } = new SystemRandom();
+
     /// <remarks>Created on first use, because it needs <see cref="Time"/>.</remarks>
-    private SigningTurn Signing
+    private Payer Payer
     {
         get
         {
-            lock (_lock) return field ??= new(node, key.Address, Time);
+            lock (_lock)
+            {
+                var claims = field?.Claims ?? new Claims(_node, _key.Address);
+                return field ??= new(_node, _key, claims, new Coins(claims, Time), Time, Random);
+            }
         }
     }
 
@@ -57,74 +81,81 @@ public sealed class BloomWallet(IWalletNode node, PrivateKey key, IPaymentJourna
         Pay(id, new WalletOrder(payee), cancellation);
 
     /// <summary>Pays an order, and returns when it is final, with its receipt if the network has votes.</summary>
-    /// <remarks>The same id pays nothing more. After any exception, a cancellation or a crash, call it again with the same id.</remarks>
-    /// <param name="id">Identifies the order, such as "refund-42": 1 to 200 characters. Blanks around it do not count.</param>
+    /// <remarks>The same id pays nothing more. After any exception or a crash, call it again with the same id.</remarks>
+    /// <param name="id">
+    /// Identifies the order among those of the key, such as "refund-42": 1 to 200 characters. Blanks around it do not count. Everybody can
+    /// test a guessed id against the chain, so it must contain no secret.
+    /// </param>
     /// <param name="order">Whom to pay.</param>
     /// <param name="cancellation">Ends the wait, not the payment.</param>
     /// <exception cref="PaymentException">
-    /// The order cannot be paid, the id has another order, or the node has failed for a minute.
+    /// The order cannot be paid, the id is cancelled or has another order, or the node has failed for a minute.
     /// </exception>
     /// <exception cref="NodeException">The node does not answer. This call has submitted nothing that can still be paid.</exception>
     /// <exception cref="SignerException">The external signer of the key has failed.</exception>
     /// <exception cref="InvalidDataException">The journal is damaged.</exception>
     public Task<Payout> Pay(string id, WalletOrder order, CancellationToken cancellation = default) =>
-        Run(id, order, Timeout.InfiniteTimeSpan, withReceipts: true, cancellation);
+        Run(id, order, TimeSpan.MaxValue, withReceipts: true, cancellation);
 
     /// <summary>
     /// Pays an order as <see cref="Pay(string, WalletOrder, CancellationToken)"/> does, but may return before it is final.
     /// </summary>
     /// <remarks>The result has no receipts. An order that is not final can still be lost; repeat the id to complete it.</remarks>
-    /// <param name="id">Identifies the order in the journal.</param>
+    /// <param name="id">Identifies the order.</param>
     /// <param name="order">Whom to pay.</param>
     /// <param name="wait">
     /// How long to wait for finality after the node has accepted the order. The whole call ends after this time or a minute, whichever is
     /// longer; only requests that the node does not answer can delay that.
     /// </param>
     /// <param name="cancellation">Ends the wait, not the payment.</param>
-    /// <exception cref="PaymentException">Also if the order is not sent in this time, or has a rival that is still undecided.</exception>
+    /// <exception cref="PaymentException">Also if the order is not sent in this time.</exception>
     public Task<Payout> Send(string id, WalletOrder order, TimeSpan wait, CancellationToken cancellation = default) =>
-        Run(id, order, wait, withReceipts: false, cancellation);
+        Run(id, order, wait == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : wait, withReceipts: false, cancellation);
+
+    /// <summary>Returns whether an id is paid. Pays nothing.</summary>
+    /// <exception cref="NodeException">The node does not answer, or says that it is behind.</exception>
+    public async Task<OrderStatus> FindOrder(string id, CancellationToken cancellation = default)
+    {
+        var journaled = await OpenJournal(id, order: null, cancellation);
+        return await OrderStatus.Find(_node, Payer.Claims, Marks.Normalise(id), journaled, NewRounds(TimeSpan.MaxValue), cancellation);
+    }
+
+    /// <summary>Cancels an id, unless it is paid first, and returns which of the two is final. A cancellation costs a fee.</summary>
+    /// <remarks>After any exception or a crash, call it again. A cancelled id is never paid, so a corrected order needs a new id.</remarks>
+    /// <exception cref="PaymentException">The key cannot pay the fee, or the node has failed for a minute.</exception>
+    /// <exception cref="NodeException">The node does not answer.</exception>
+    public async Task<OrderStatus> Cancel(string id, CancellationToken cancellation = default)
+    {
+        var (plain, rounds, order) = (Marks.Normalise(id), NewRounds(TimeSpan.MaxValue), new WalletOrder(new Payee(_key.Address, 1)));
+        await CheckNetwork(order, rounds, cancellation);
+        return await new PaymentRun(Payer, plain, order, await OpenJournal(id, order: null, cancellation), rounds, cancellation).Cancel();
+    }
 
     /// <summary>Returns what an order would still pay, and its fee, if the key makes no other payment meanwhile. Changes nothing.</summary>
-    /// <exception cref="PaymentException">The id has another order, or a payee is on another network.</exception>
+    /// <exception cref="PaymentException">The id is cancelled or has another order, or a payee is on another network.</exception>
     public async Task<PayoutEstimate> Estimate(string id, WalletOrder order, CancellationToken cancellation = default)
     {
-        var unpaid = (await Open(id, order, cancellation)).Unpaid;
-        if (unpaid.Count == 0) return new([], 0, 0, 0, null);
-        return await Signing.Run(EstimateWith, cancellation);
-
-        // A list with too little money may come from a node that is behind.
-        async Task<PayoutEstimate> EstimateWith(CoinList coins)
-        {
-            var estimate = (await Funds.Of(coins.Facts, node, key, order, cancellation)).Estimate(unpaid);
-            var better = estimate.Refusal is null ? null : await Signing.ReadSeveral(cancellation);
-            return better is null ? estimate : await EstimateWith(better);
-        }
+        var (plain, rounds) = (Marks.Normalise(id), NewRounds(TimeSpan.MaxValue));
+        await CheckNetwork(order, rounds, cancellation);
+        return await PaymentRun.Estimate(Payer, plain, order, await OpenJournal(id, order, cancellation), rounds, cancellation);
     }
 
     /// <summary>
-    /// Returns the signed transaction for an order that fits in one, without storing or submitting it. Each call signs another payment.
+    /// Returns the signed transaction for an order that fits in one, without submitting it. It has no id: each call signs another payment.
     /// </summary>
     /// <exception cref="PaymentException">The order cannot be paid by one transaction.</exception>
     public async Task<PayoutPart> Sign(WalletOrder order, CancellationToken cancellation = default)
     {
-        await GetGenesis(order, cancellation);
-        var coins = new CoinList(await node.GetAvailable(key.Address, cancellation), Signing.Own);
-        var steps = (await Funds.Of(coins.Unspent(), node, key, order, cancellation)).Plan(order.Payees, out var refusal);
-        return refusal is null && steps is [var only]
-            ? new PayoutPart(key.Sign(only.Payment.Transaction), 0, only.Payees) { Amount = only.Amount, Fee = only.Payment.Fee }
-            : throw new PaymentException(
-                refusal?.Reason ?? "one transaction cannot pay this: it needs too many coins, or has too many payees");
+        var rounds = NewRounds(TimeSpan.MaxValue);
+        await CheckNetwork(order, rounds, cancellation);
+        var funds = await rounds.Ask(() => Funds.Read(Payer, UInt128.Zero, order, cancellation), cancellation);
+        var payment = funds.PayUnmarked();
+        return new PayoutPart(_key.Sign(payment.Transaction), 0, order.Payees.Count)
+        {
+            Amount = payment.Inputs - payment.Fee - payment.Change,
+            Fee = payment.Fee,
+        };
     }
-
-    /// <summary>
-    /// Returns the transactions of an id that are or may become final. Reads only the journal; an id without any has paid nobody. Of a
-    /// transaction and its replacements with higher fees, one at most can become final.
-    /// </summary>
-    /// <exception cref="InvalidDataException">The journal is damaged.</exception>
-    public async Task<IReadOnlyList<Transaction>> ListTransactions(string id, CancellationToken cancellation = default) =>
-        JournalItem.FindTransactions(await journal.Read(await PaymentId.Find(journal, id, cancellation), cancellation))
-        ?? throw PaymentRecord.Damaged(id);
 
     /// <summary>Returns what happens to the payments to the key's address, each with its payer, and waits for more.</summary>
     /// <remarks>
@@ -135,9 +166,23 @@ public sealed class BloomWallet(IWalletNode node, PrivateKey key, IPaymentJourna
     /// <param name="cancellation">Ends the enumeration.</param>
     /// <exception cref="NodeException">The node does not answer at first, or its chain does not have the position.</exception>
     public IAsyncEnumerable<PaymentEventFacts> Follow(string? after = null, CancellationToken cancellation = default) =>
-        node.Follow(key.Address, after, cancellation);
+        _node.Follow(_key.Address, after, cancellation);
 
-    public void Dispose() => Signing.Dispose();
+    public void Dispose() => Payer.Coins.Dispose();
+
+    /// <summary>Records on the chain that this key succeeds another one, whose ids then count too. Returns when it is final.</summary>
+    /// <param name="earlier">The wallet of the other key, which pays the fee.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    internal async Task Succeed(BloomWallet earlier, CancellationToken cancellation)
+    {
+        // The look-up of any name reads all records. A record that is there must still become final.
+        await FindOrder(Marks.PredecessorId(0), cancellation);
+        var id = Marks.PredecessorId(Payer.Claims.NumberFor(earlier._key.Address));
+        var record = new WalletOrder(new Payee(earlier._key.Address, 1));
+        if (await Estimate(id, record, cancellation) is { Refusal: not null } unpaid)
+            await earlier.Pay($"bloom: fee {Random.NextInt64(long.MaxValue)}", new Payee(_key.Address, 2 * (ulong)unpaid.Fee + 1), cancellation);
+        await Pay(id, record, cancellation);
+    }
 
     private async Task<Payout> Run(string id, WalletOrder order, TimeSpan wait, bool withReceipts, CancellationToken cancellation)
     {
@@ -145,54 +190,36 @@ public sealed class BloomWallet(IWalletNode node, PrivateKey key, IPaymentJourna
         PaymentRun? run = null;
         try
         {
-            run = await Prepare(id, order, cancellation);
-            var payout = await run.Run(wait, withReceipts, cancellation);
+            var (plain, rounds) = (Marks.Normalise(id), NewRounds(wait > Rounds.Patience ? wait : Rounds.Patience));
+            await CheckNetwork(order, rounds, cancellation);
+            run = new PaymentRun(Payer, plain, order, await OpenJournal(id, order, cancellation), rounds, cancellation);
+            var payout = await run.Pay(wait);
             span?.SetTag("bloom.txid", payout.Parts[0].Transaction.Id.ToString()).SetTag("bloom.final", payout.IsFinal);
-            return payout;
+            return withReceipts ? await run.AddReceipts(payout) : payout;
         }
         catch (Exception failure)
         {
             span?.SetStatus(ActivityStatusCode.Error, failure.Message);
-            if (failure is PaymentException unpaid) unpaid.JoinFee = run?.JoinFee ?? 0;
+            if (failure is PaymentException unpaid && run is not null) (unpaid.JoinFee, unpaid.Payees) = (run.JoinFee, run.Payees);
             throw;
         }
     }
 
-    private async Task<PaymentRun> Prepare(string id, WalletOrder order, CancellationToken cancellation)
+    private Rounds NewRounds(TimeSpan limit) => new(_node, Time, Random, OnNote) { Limit = limit };
+
+    /// <summary>Learns the node's network, and refuses an order with a payee who wants the money on another one.</summary>
+    private async Task CheckNetwork(WalletOrder order, Rounds rounds, CancellationToken cancellation)
     {
-        var record = await Open(id, order, cancellation);
-        Task check;
-        lock (_lock) check = _journalCheck = _journalCheck is null or { IsFaulted: true } ? CheckJournal() : _journalCheck;
-        await check.WaitAsync(cancellation);
-        return new(node, key, order, record, Signing, Time, OnNote);
+        var (name, genesis) = Payer.Network ??= (await rounds.Ask(() => _node.GetNetwork(cancellation), cancellation)).ToTuple();
+        if (Payee.RefuseNetwork(order.Payees, name, genesis) is { } stranger) throw new PaymentException(stranger);
     }
 
-    /// <summary>Writes the notes about the journal. The first calls share this task, so none of them may cancel it.</summary>
-    private async Task CheckJournal()
+    private async Task<JournaledOrder?> OpenJournal(string id, WalletOrder? order, CancellationToken cancellation)
     {
-        if (OnNote is not null && journal.IsNew)
-        {
-            OnNote(await node.HasPaid(key.Address, CancellationToken.None)
-                ? $"the journal {journal} is new, but this key has paid before: ids in a journal that was lost or moved are paid again"
-                : $"the journal {journal} is new: if this key replaces another one, the ids in that key's journal are paid again");
-        }
-
-        if (journal.Warning is { } warning) OnNote?.Invoke(warning);
-    }
-
-    private async Task<PaymentRecord> Open(string id, WalletOrder order, CancellationToken cancellation)
-    {
-        var name = await PaymentId.Find(journal, id, cancellation);
-        var record = new PaymentRecord(journal, name, order, key.Address, await GetGenesis(order, cancellation));
-        if (!await record.Refresh(cancellation) && PaymentId.HasLostLetters(name))
-            throw new PaymentException($"the id {name} has letters that are not UTF-8, so it cannot be told from others: nothing was sent");
-        return record;
-    }
-
-    /// <summary>Returns the genesis hash of the node's network, unless a payee wants the money on another one.</summary>
-    private async Task<string> GetGenesis(WalletOrder order, CancellationToken cancellation)
-    {
-        var (name, genesis) = _network ??= (await node.GetNetwork(cancellation)).ToTuple();
-        return Payee.RefuseNetwork(order.Payees, name, genesis) is { } stranger ? throw new PaymentException(stranger) : genesis;
+        if (_journal is null) return null;
+        var stored = await JournaledOrder.Open(
+            _journal, id, order is null ? null : (order, _key.Address, Payer.Network!.Item2), cancellation);
+        if (_journal.Warning is { } warning && Interlocked.Exchange(ref _journalWarning, warning) is null) OnNote?.Invoke(warning);
+        return stored;
     }
 }

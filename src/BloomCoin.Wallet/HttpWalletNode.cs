@@ -10,26 +10,19 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
 {
     private const string MayPayHeader = "Bloom-May-Pay";
 
-    private readonly Failover _failover = new();
-    private NodeApi _api = api;
+    private NodeReader _reader = api.Reader with { Repeats = false };
 
     /// <summary>Whether the last list of coins came with the warning that the caller may not pay.</summary>
     private volatile bool _lacksRight;
 
-    /// <summary>For the requests that a payment repeats by itself, within its own time limit.</summary>
-    private NodeApi Polling => _api.With(_api.OnNote, waitsIfUnavailable: false);
-
     /// <summary>Sends the notes about requests to the wallet's receiver instead of the node's, so that nobody gets them twice.</summary>
-    public void SendNotesTo(Action<string> onNote) => _api = _api.With(onNote);
+    public void SendNotesTo(Action<string> onNote) => _reader = _reader with { OnNote = onNote };
 
     public async Task<(string Name, string Genesis)> GetNetwork(CancellationToken cancellation)
     {
         var network = await ReadNetwork(cancellation);
         return (network.Name, network.Genesis);
     }
-
-    public Task<NetworkFacts> ReadNetwork(CancellationToken cancellation) =>
-        Get(_api, "network", ApiJson.Default.NetworkFacts, cancellation);
 
     public async Task<TimeSpan?> FindBlockTime(CancellationToken cancellation)
     {
@@ -45,14 +38,26 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
 
     public async Task<bool> HasVotes(int height, CancellationToken cancellation)
     {
-        var network = await Get(Polling, "network", ApiJson.Default.NetworkFacts, cancellation);
+        var network = await ReadNetwork(cancellation);
         return (network.Changes?.LastOrDefault(change => change.Height <= height) ?? network.Sealers)?.Quorum is not null;
     }
 
-    public async Task<AvailableFacts> GetAvailable(Hash256 address, CancellationToken cancellation)
+    public async Task<NodeAnswer<IReadOnlyList<ClaimFacts>>> FindClaims(Hash256 payer, UInt128[] names, CancellationToken cancellation)
     {
-        var request = new NodeRequest($"addresses/{address}/available", AnswerType.Json);
-        (var funds, _lacksRight) = await AskCurrentNode(_api, request, ApiJson.Default.AvailableFacts, cancellation);
+        try
+        {
+            var (answer, _) = await Ask(LookUp(payer, "claims", names), ApiJson.Default.ClaimsFacts, cancellation);
+            return new(answer.Value.Claims, answer.WhyBehind);
+        }
+        catch (NodeException missing) when (missing.Status == HttpStatusCode.NotFound)
+        {
+            throw NodeException.LacksLookUp();
+        }
+    }
+
+    public async Task<NodeAnswer<AvailableFacts>> GetFunds(Hash256 payer, UInt128[] names, CancellationToken cancellation)
+    {
+        (var funds, _lacksRight) = await Ask(LookUp(payer, "available", names), ApiJson.Default.AvailableFacts, cancellation);
         return funds;
     }
 
@@ -60,34 +65,26 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
         ? Task.FromException(new NodeException(NodeException.LacksRight("pay")) { Status = HttpStatusCode.Forbidden })
         : Task.CompletedTask;
 
-    public Task Submit(Transaction transaction, CancellationToken cancellation) =>
-        AskCurrentNode(Polling, NodeRequest.Submit(transaction), ApiJson.Default.SubmittedFacts, cancellation);
+    public async Task<NodeAnswer<Hash256>> Submit(Transaction transaction, CancellationToken cancellation) =>
+        new(transaction.Id, (await Ask(NodeRequest.Submit(transaction), ApiJson.Default.SubmittedFacts, cancellation)).Answer.WhyBehind);
 
-    public async Task<TransactionStatus?> Find(Hash256 txid, CancellationToken cancellation)
-    {
-        try
-        {
-            var request = new NodeRequest($"transactions/{txid}", AnswerType.Json);
-            var (found, _) = await AskCurrentNode(Polling, request, ApiJson.Default.FoundTransactionFacts, cancellation);
-            return new TransactionStatus(found.Block, found.Contested == true, found.Transaction.Fee);
-        }
-        catch (NodeException unknown) when (unknown.IsPremature || unknown.Status == HttpStatusCode.NotFound)
-        {
-            return null;   // so the wallet submits its bytes again, which is harmless, and lets a stalled chain have them
-        }
-    }
+    public async Task<KnownTransaction?> Find(Hash256 txid, CancellationToken cancellation) =>
+        await FindTransaction($"{txid}", cancellation) is { } found ? new(found.Block) : null;
+
+    public async Task<ulong?> FindFee(Transaction transaction, CancellationToken cancellation) =>
+        (await FindTransaction($"{transaction.Id}", cancellation))?.Transaction.Fee;
 
     public async Task<bool> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation)
     {
-        var route = FormattableString.Invariant($"transactions/{txid}?wait={Math.Ceiling(longest.TotalSeconds)}");
-        return (await Polling.Find(route, ApiJson.Default.FoundTransactionFacts, cancellation))?.Block?.IsFinal() == true;
+        var found = await FindTransaction(FormattableString.Invariant($"{txid}?wait={Math.Ceiling(longest.TotalSeconds)}"), cancellation);
+        return found?.Block?.IsFinal() == true;
     }
 
     public async Task<Transaction?> Read(Hash256 txid, CancellationToken cancellation)
     {
         try
         {
-            return await _failover.Ask(_api, () => _api.Reader.ReadBytes($"transactions/{txid}/raw", Parse, cancellation));
+            return await _reader.ReadBytes($"transactions/{txid}/raw", Parse, cancellation);
         }
         catch (NodeException missing) when (missing.Status == HttpStatusCode.NotFound)
         {
@@ -98,39 +95,48 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
     }
 
     public Task<Receipt> GetReceipt(Hash256 txid, CancellationToken cancellation) =>
-        Get(Polling, $"transactions/{txid}/receipt", ApiJson.Default.Receipt, cancellation);
-
-    public Task<bool> HasPaid(Hash256 address, CancellationToken cancellation) => _failover.Ask(_api, () => _api
-        .GetPages($"addresses/{address}/history?limit=100", ApiJson.Default.HistoryPage, page => page.Next, cancellation)
-        .SelectMany(page => page.Transactions).Take(1000).AnyAsync(row => row.Sent > 0, cancellation).AsTask());
+        Get($"transactions/{txid}/receipt", ApiJson.Default.Receipt, cancellation);
 
     public async Task<string?> FindTrouble(CancellationToken cancellation) =>
-        (await Polling.Get("status", ApiJson.Default.StatusFacts, cancellation)).Health is { Reasons: [_, ..] reasons }
+        (await Get("status", ApiJson.Default.StatusFacts, cancellation)).Health is { Reasons: [_, ..] reasons }
             ? string.Join("; ", reasons)
             : null;
 
     public IAsyncEnumerable<PaymentEventFacts> Follow(Hash256 address, string? after, CancellationToken cancellation)
     {
-        var route = $"addresses/{address}/payments";
-        var events = new EventReader<PaymentEventFacts>(_api.Reader, route, ApiJson.Default.PaymentEventFacts, one => one.Position)
+        var (reader, route) = (_reader with { Repeats = true }, $"addresses/{address}/payments");
+        var events = new EventReader<PaymentEventFacts>(reader, route, ApiJson.Default.PaymentEventFacts, one => one.Position)
         {
-            WaitsForNode = _api.WaitsForNode,
+            WaitsForNode = api.WaitsForNode,
         };
         return events.Read(after, cancellation);
     }
 
-    private Task<T> Get<T>(NodeApi via, string path, JsonTypeInfo<T> type, CancellationToken cancellation) =>
-        _failover.Ask(via, () => via.Get(path, type, cancellation));
+    private static NodeRequest LookUp(Hash256 payer, string route, UInt128[] names) =>
+        new($"addresses/{payer}/{route}?names={string.Join(',', names.Select(Mark.ToText))}", AnswerType.Json);
 
-    /// <summary>Asks again while the answers come from a node that says that it is not current, and returns the last one.</summary>
-    private async Task<(T Answer, bool LacksRight)> AskCurrentNode<T>(
-        NodeApi via, NodeRequest request, JsonTypeInfo<T> type, CancellationToken cancellation)
+    private Task<NetworkFacts> ReadNetwork(CancellationToken cancellation) => Get("network", ApiJson.Default.NetworkFacts, cancellation);
+
+    private async Task<FoundTransactionFacts?> FindTransaction(string query, CancellationToken cancellation)
     {
-        var (answer, headers) = await _failover.Ask(via, async () =>
+        try
         {
-            await using var body = await via.Reader.Open(request, cancellation);
-            return (Answer: await via.Reader.Read(body, type, cancellation), body.Answer.Headers);
-        }, one => one.Headers.Contains(NodeLag.Header));
-        return (answer, headers.Contains(MayPayHeader));
+            return await Get($"transactions/{query}", ApiJson.Default.FoundTransactionFacts, cancellation);
+        }
+        catch (NodeException unknown) when (unknown.IsPremature || unknown.Status == HttpStatusCode.NotFound)
+        {
+            return null;
+        }
+    }
+
+    private Task<T> Get<T>(string path, JsonTypeInfo<T> type, CancellationToken cancellation) =>
+        _reader.Read(new NodeRequest(path, AnswerType.Json), type, cancellation);
+
+    private async Task<(NodeAnswer<T> Answer, bool LacksRight)> Ask<T>(
+        NodeRequest request, JsonTypeInfo<T> type, CancellationToken cancellation)
+    {
+        await using var body = await _reader.Open(request, cancellation);
+        var value = await _reader.Read(body, type, cancellation);
+        return (new(value, NodeLag.ReasonOf(body.Answer)), body.Answer.Headers.Contains(MayPayHeader));
     }
 }

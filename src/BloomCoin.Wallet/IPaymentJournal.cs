@@ -1,14 +1,13 @@
 namespace BloomCoin.Wallet;
 
-/// <summary>Stores what a wallet has signed: a list of entries for each id, which only grows.</summary>
+/// <summary>The transactions that wallets have signed without marks: a list of entries for each id, which only grows.</summary>
 /// <remarks>
-/// In a database, use a table with the columns id, number and entry, whose primary key is (id, number). Any number of programs can then
-/// share it, also for the same id at the same time. A journal has no secrets, but an id whose entries are lost is paid again.
-/// Give the ids a binary collation: an index in the operating system's order of text can lose them when that order changes.
+/// A new program needs no journal. One that has a journal keeps passing it, because the network does not know the ids in it. For every
+/// other id, the wallet adds one entry, after which a wallet that signs without marks refuses that id.
 /// </remarks>
 public interface IPaymentJournal
 {
-    /// <summary>Whether the journal does not exist yet. A wallet says so, because an earlier journal may have the ids.</summary>
+    /// <summary>Whether the journal does not exist yet.</summary>
     bool IsNew => false;
 
     /// <summary>What the journal's operator should mend, as the first call has found it; null if nothing. A wallet says it once.</summary>

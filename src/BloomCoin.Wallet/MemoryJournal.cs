@@ -1,8 +1,6 @@
 namespace BloomCoin.Wallet;
 
-/// <summary>
-/// A journal that ends with the process, for tests and for a payment that a person watches. After a restart, an id is paid again.
-/// </summary>
+/// <summary>A journal that ends with the process.</summary>
 public sealed class MemoryJournal : IPaymentJournal
 {
     private readonly Dictionary<string, IReadOnlyList<string>> _entries = [];

@@ -4,6 +4,8 @@ using System.Net.Http.Json;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization.Metadata;
 using BloomCoin.Chain;
+using BloomCoin.Wallet.Journals;
+using BloomCoin.Wallet.Paying;
 using BloomCoin.Wallet.Reading;
 
 namespace BloomCoin.Wallet;
@@ -180,6 +182,14 @@ public sealed class NodeApi : IDisposable
     public Task<SubmittedFacts> Submit(Transaction transaction, CancellationToken cancellation) =>
         Reader.Read(NodeRequest.Submit(transaction), ApiJson.Default.SubmittedFacts, cancellation);
 
+    /// <summary>Returns what an address owns.</summary>
+    public Task<BalanceFacts> GetBalance(Hash256 address, CancellationToken cancellation = default) =>
+        Get($"addresses/{address}", ApiJson.Default.BalanceFacts, cancellation);
+
+    /// <summary>Returns whether any payer has paid an id, as <see cref="BloomWallet.FindOrder"/> does for its key.</summary>
+    public Task<OrderStatus> FindOrder(Hash256 payer, string id, CancellationToken cancellation = default) =>
+        FindOrder(payer, id, journal: null, cancellation);
+
     /// <summary>Follows the payments to any address, as <see cref="BloomWallet.Follow"/> does for its key.</summary>
     public IAsyncEnumerable<PaymentEventFacts> FollowPayments(
         Hash256 address, string? after = null, CancellationToken cancellation = default) =>
@@ -208,6 +218,14 @@ public sealed class NodeApi : IDisposable
         AllowAutoRedirect = false,
         PooledConnectionLifetime = ConnectionLifetime,
     };
+
+    internal async Task<OrderStatus> FindOrder(Hash256 payer, string id, IPaymentJournal? journal, CancellationToken cancellation)
+    {
+        var node = new HttpWalletNode(this);
+        var journaled = journal is null ? null : await JournaledOrder.Open(journal, id, order: null, cancellation);
+        var rounds = new Rounds(node, Reader.Time, new SystemRandom(), OnNote);
+        return await OrderStatus.Find(node, new Claims(node, payer), Marks.Normalise(id), journaled, rounds, cancellation);
+    }
 
     /// <summary>Returns a view that shares this object's connections, and must not be disposed.</summary>
     internal NodeApi With(Action<string>? onNote, bool waitsIfUnavailable = true) =>

@@ -31,26 +31,29 @@ public sealed class PaymentException : Exception
     public Hash256? Undecided { get; init; }
 
     /// <summary>The number of the order's payees that have a transaction, and are or may be paid.</summary>
-    public int Payees { get; init; }
+    public int Payees { get; internal set; }
 }
 
 /// <summary>The reasons why an order is not known to be paid.</summary>
 public enum PaymentFailure
 {
-    /// <summary>The payees that have no transaction are not paid: the order is invalid, or lacks money, fee or right.</summary>
+    /// <summary>This call has paid no payee but the first <see cref="PaymentException.Payees"/>: it lacks money, fee or right.</summary>
     Refused = 0,
 
-    /// <summary>The id has a payment with other payees, amounts or references, of another key, or on another network.</summary>
+    /// <summary>The id has a payment with other payees, amounts or references.</summary>
     OtherOrder = 1,
 
-    /// <summary>The node neither has nor accepts a transaction, but another node may have it. Repeat the id, and use no new one.</summary>
+    /// <summary>For a minute, the node has rejected each transaction, but another node may have one. Repeat or cancel the id.</summary>
     Vanished = 2,
 
     /// <summary>The node does not answer the caller, and may have accepted a transaction. Repeat the id, and use no new one.</summary>
     NoAnswer = 3,
 
     /// <summary>
-    /// The wait of <see cref="BloomWallet.Send"/> is over, and the coins still wait for a block, or a rival is undecided. Repeat the id.
+    /// The wait of <see cref="BloomWallet.Send"/> is over, and the coins still wait for a block, or a transaction is undecided.
     /// </summary>
     TimedOut = 4,
+
+    /// <summary>The id was cancelled. Nobody is paid under it but the first <see cref="PaymentException.Payees"/>.</summary>
+    Cancelled = 5,
 }

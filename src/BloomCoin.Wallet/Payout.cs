@@ -75,4 +75,8 @@ public static class BlockPlaces
 {
     /// <summary>Returns whether a block is final. Mainnet has no sealers, and its blocks count as final.</summary>
     public static bool IsFinal(this BlockPlaceFacts block) => block.Confirmations?.Final != false;
+
+    /// <summary>Returns the end of a sentence that says when something happened.</summary>
+    internal static string Describe(this BlockPlaceFacts? block) =>
+        block is null ? "" : FormattableString.Invariant($" in block {block.Height}{(block.Time is null ? "" : $" at {block.Time}")}");
 }

@@ -59,17 +59,21 @@ public sealed class AgentKeyTests : IDisposable
         var chain = new ModelChain();
         chain.Fund(_key.Address, Enumerable.Repeat(Coin, coins));
         var node = new ModelNode(chain) { Seals = true, BlockTime = TimeSpan.FromSeconds(1), IsChainFull = isChainFull };
-        using var wallet = new BloomWallet(node, _key, new MemoryJournal()) { Time = new SkippingTime() };
+        using var wallet = new BloomWallet(node, _key) { Time = new SkippingTime() };
         var amount = Coin / 100 * (ulong)(coins * percent) / (ulong)payees;
         var payee = new Payee(TestBlocks.Bob, amount, reference == 0 ? null : new string('r', reference));
         var order = percent == 100 ? WalletOrder.All(payee) : new WalletOrder([.. Enumerable.Repeat(payee, payees)]);
 
         var estimate = await wallet.Estimate("x", order);
         Assert.Null(estimate.Refusal);
-        Assert.True((await wallet.Send("x", order, TimeSpan.FromMinutes(5))).IsFinal);
+        var payout = await wallet.Send("x", order, TimeSpan.FromMinutes(5));
+        Assert.True(payout.IsFinal);
 
         var fee = chain.Transactions.Values.Skip(1).Aggregate(0ul, (sum, transaction) => sum + node.FeeOf(transaction));
         Assert.Equal(Enumerable.Repeat(percent == 100 ? amount - fee : amount, payees), chain.PaidTo(TestBlocks.Bob));
-        Assert.Equal(estimate.Fee, fee);
+
+        // The coins of later parts depend on when blocks come.
+        var margin = payout.Parts.Count > 1 ? fee / 5 : 0;
+        Assert.InRange(estimate.Fee, fee - margin, fee + margin);
     }
 }

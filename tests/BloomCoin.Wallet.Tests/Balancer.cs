@@ -79,7 +79,8 @@ internal sealed class Balancer(LaggingNetwork network, Random random, SimulatedT
             Transaction? submitted = null;
             if (request.Content is JsonContent { Value: SignedTransaction { Hex: { } hex } })
                 Assert.True(Transaction.TryParse(Convert.FromHexString(hex), out submitted, out _));
-            var answer = await balancer.Send(request.RequestUri!.AbsolutePath.Split('/')[3..], submitted, only).ConfigureAwait(false);
+            var path = request.RequestUri!.PathAndQuery.Replace("?names=", "/").Split('?')[0].Split('/')[3..];
+            var answer = await balancer.Send(path, submitted, only).ConfigureAwait(false);
             cancellationToken.ThrowIfCancellationRequested();
             return answer;
         }

@@ -4,7 +4,7 @@ using BloomCoin.Keys;
 namespace BloomCoin.Wallet.Tests;
 
 /// <summary>
-/// Two programs share a journal, and pay, repeat and correct orders and refunds at random. Meanwhile they are killed, nodes lose answers
+/// Two programs pay, repeat and correct orders and refunds at random. Meanwhile they are killed, nodes lose answers
 /// and payments, blocks stay away, and the fee rate rises.
 /// </summary>
 public sealed class CarelessUserTests : IDisposable
@@ -16,17 +16,12 @@ public sealed class CarelessUserTests : IDisposable
     /// <summary>The promised minute, and the pauses of the last rounds.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(65);
 
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("bloom-careless-");
     private readonly PrivateKey _key = TestBlocks.VectorKey(0);
     private readonly ModelChain _chain = new() { FeeRate = 2 };
 
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 30)];
 
-    public void Dispose()
-    {
-        _key.Dispose();
-        _folder.Delete(recursive: true);
-    }
+    public void Dispose() => _key.Dispose();
 
     [Theory, MemberData(nameof(Seeds))]
     public async Task Nobody_gets_more_than_was_meant_only_what_is_final_is_paid_and_every_wait_ends(int seed)
@@ -95,11 +90,11 @@ public sealed class CarelessUserTests : IDisposable
     private async Task<bool> Send(ModelNode node, string id, WalletOrder order)
     {
         var time = new SkippingTime();
-        using var wallet = new BloomWallet(node, _key, new FileJournal(Path.Combine(_folder.FullName, "journal"))) { Time = time };
+        using var wallet = new BloomWallet(node, _key) { Time = time };
         try
         {
             var part = Assert.Single((await wallet.Send(id, order, TimeSpan.FromSeconds(1))).Parts);
-            Assert.Equal(order.Payees[0].Amount, part.Transaction.Outputs[0].Amount);
+            Assert.Equal(order.Payees[0].Amount, part.Transaction.Outputs[1].Amount);
             lock (_chain) Assert.True(!part.IsFinal || _chain.Transactions.ContainsKey(part.Transaction.Id));
             return part.IsFinal;
         }

@@ -26,9 +26,9 @@ public sealed class FaultyNetworkTests : IDisposable
             LosesPayments = Draw(false, true),
             Balancer = { Turn = Draw<int?>(null, 0), Failures = Draw(0, 8, 20), Repeats = Draw(10, 50), Delays = Draw(0, 2, 10) },
         };
-        var (journal, refused, orders) = (new MemoryJournal(), new HashSet<ulong>(), 12);
+        var (refused, orders) = (new HashSet<ulong>(), 12);
         using var node = network.Connect();
-        var programs = Enumerable.Range(0, Draw(1, 2, 4)).Select(_ => new Program(node, _key, journal)).ToList();
+        var programs = Enumerable.Range(0, Draw(1, 2, 4)).Select(_ => new Program(node, _key, random)).ToList();
         var (all, areFaultsOver) = (programs.ToList(), false);
         for (var second = 0; second < 60; second += 1 + random.Next(4)) time.After(TimeSpan.FromSeconds(second), Disturb);
         time.After(TimeSpan.FromSeconds(60), EndFaults);
@@ -66,7 +66,7 @@ public sealed class FaultyNetworkTests : IDisposable
             if (random.Next(2) == 0) other.AcceptRivals(_key.Address);
             if (random.Next(6) > 0) return;
             var killed = programs[at];
-            all.Add(programs[at] = new Program(node, _key, journal));
+            all.Add(programs[at] = new Program(node, _key, random));
             killed.Kill();
         }
 
@@ -92,11 +92,11 @@ public sealed class FaultyNetworkTests : IDisposable
                 foreach (var (key, amount) in ((PrivateKey, ulong)[])[(_key, 1), (late, 2)])
                 {
                     using var node = network.Connect();
-                    using var wallet = new BloomWallet(node, key, new MemoryJournal());
+                    using var wallet = new BloomWallet(node, key) { Random = random };
                     (network.Balancer.Turn, var begun) = (turn, time.GetTimestamp());
                     Assert.NotNull((await wallet.Pay("x", new Payee(TestBlocks.Bob, amount))).Receipt);
                     Assert.InRange(time.GetElapsedTime(begun).TotalSeconds, 0, fault == NodeFault.Hangs ? 600 : 10);
-                    using var fresh = new BloomWallet(node, key, new MemoryJournal());
+                    using var fresh = new BloomWallet(node, key);
                     network.Balancer.Turn = turn;
                     Assert.Null((await fresh.Estimate("y", new WalletOrder(new Payee(TestBlocks.Bob, 1)))).Refusal);
                 }
@@ -112,7 +112,7 @@ public sealed class FaultyNetworkTests : IDisposable
             var time = new SimulatedTime();
             var network = new LaggingNetwork(new(turn), time, _key.Address, [Coin], nodes);
             using var node = network.Connect();
-            using var wallet = new BloomWallet(node, _key, new MemoryJournal());
+            using var wallet = new BloomWallet(node, _key) { Random = new Random(turn) };
             time.Run(async () =>
             {
                 foreach (var one in network.Nodes.SkipLast(1)) one.Suffer(NodeFault.CutOff);
@@ -124,46 +124,22 @@ public sealed class FaultyNetworkTests : IDisposable
         }
     }
 
-    [Theory, InlineData(0), InlineData(1), InlineData(2)]
-    public void Send_reports_no_success_for_bytes_that_a_node_has_proved_lost(int turn)
-    {
-        var time = new SimulatedTime();
-        var network = new LaggingNetwork(new(1), time, _key.Address, [Coin]);
-        using var node = network.Connect();
-        using var wallet = new BloomWallet(node, _key, new MemoryJournal());
-        time.Run(async () =>
-        {
-            network.Nodes[0].Suffer(NodeFault.CutOff);
-            await PayAtCurrentNode(network, _key, new Payee(TestBlocks.Alice, Coin / 2));
-            await Task.Delay(TimeSpan.FromSeconds(1), time);
-            var judged = new HashSet<Chain.Hash256>();
-            network.Balancer.Turn = turn;
-            network.OnSubmission = transaction =>
-            {
-                if (network.Balancer.Turn % 3 != 1) judged.Add(transaction.Id);   // a current node gets it
-            };
-            var sent = (await wallet.Send("x", new WalletOrder(new Payee(TestBlocks.Bob, 1)), TimeSpan.Zero)).Parts[0].Transaction;
-            await Task.Delay(TimeSpan.FromSeconds(1), time);
-            Assert.Equal(judged.Contains(sent.Id), network.PaidTo(TestBlocks.Bob).Any());
-        });
-    }
-
     [Fact]
     public void An_order_that_spends_a_coin_of_a_block_which_only_a_cut_off_sealer_has_is_paid_with_other_coins()
     {
         var time = new SimulatedTime();
         var network = new LaggingNetwork(new(1), time, _key.Address, [Coin]);
-        var (alone, journal, payee) = (network.Nodes[0], new MemoryJournal(), new Payee(TestBlocks.Bob, 1));
+        var (alone, payee) = (network.Nodes[0], new Payee(TestBlocks.Bob, 1));
         using NodeApi direct = network.Connect(alone), balanced = network.Connect();
         time.Run(async () =>
         {
             alone.Suffer(NodeFault.CutOff);
-            using BloomWallet other = new(direct, _key, new MemoryJournal()), before = new(direct, _key, journal);
+            using BloomWallet other = new(direct, _key), before = new(direct, _key);
             await other.Send("lost", new WalletOrder(new Payee(TestBlocks.Alice, 1)), TimeSpan.Zero);
             alone.SealAlone();
             await before.Send("x", new WalletOrder(payee), TimeSpan.Zero);
             await PayAtCurrentNode(network, _key, new Payee(TestBlocks.Alice, 2));
-            using var after = new BloomWallet(balanced, _key, journal);
+            using var after = new BloomWallet(balanced, _key);
             await after.Pay("x", payee);
         });
         Assert.Equal(Amounts(1), network.PaidTo(TestBlocks.Bob));
@@ -174,7 +150,7 @@ public sealed class FaultyNetworkTests : IDisposable
     {
         var network = new LaggingNetwork(random, time, _key.Address, Enumerable.Repeat(Coin, 900)) { LongestLag = 500 };
         using var node = network.Connect();
-        using var wallet = new BloomWallet(node, _key, new MemoryJournal());
+        using var wallet = new BloomWallet(node, _key);
         time.Run(async () =>
         {
             var small = new List<Task>();
@@ -197,7 +173,7 @@ public sealed class FaultyNetworkTests : IDisposable
         var (time, chain) = (new SimulatedTime(), new ModelChain());
         var node = new ModelNode(chain) { IsChainFull = true };
         chain.Fund(_key.Address, Coin);
-        using var wallet = new BloomWallet(node, _key, new MemoryJournal()) { Time = time };
+        using var wallet = new BloomWallet(node, _key) { Time = time };
         var isLost = false;
         node.Disturb = () =>
         {
@@ -217,15 +193,15 @@ public sealed class FaultyNetworkTests : IDisposable
     private static async Task PayAtCurrentNode(LaggingNetwork network, PrivateKey key, Payee payee)
     {
         using var node = network.Connect(network.Nodes[^1]);
-        using var wallet = new BloomWallet(node, key, new MemoryJournal());
-        await wallet.Pay("other", payee);
+        using var wallet = new BloomWallet(node, key);
+        await wallet.Pay($"other {payee.Amount}", payee);
     }
 
     /// <summary>A wallet whose calls all end when its program is killed.</summary>
-    private sealed class Program(NodeApi node, PrivateKey key, IPaymentJournal journal) : IDisposable
+    private sealed class Program(NodeApi node, PrivateKey key, Random random) : IDisposable
     {
         private readonly CancellationTokenSource _life = new();
-        private readonly BloomWallet _wallet = new(node, key, journal);
+        private readonly BloomWallet _wallet = new(node, key) { Random = random };
 
         public Task<Payout> Pay(string id, Payee payee) => _wallet.Pay(id, payee, _life.Token);
 

@@ -1,5 +1,6 @@
 using System.Text;
 using BloomCoin.Testing;
+using BloomCoin.Wallet.Journals;
 
 namespace BloomCoin.Wallet.Tests;
 
@@ -103,10 +104,8 @@ public sealed class JournalTests : IDisposable
     public async Task Only_the_owner_can_read_a_journal()
     {
         await WriteTwoEntries();
-        using var journal = new TableJournal(Table);
-        await journal.TryAppend("", 0, "resumed", default);
         if (OperatingSystem.IsWindows()) return;
-        Assert.Equal(2, _folder.GetFiles().Count(file => file.UnixFileMode == (UnixFileMode.UserRead | UnixFileMode.UserWrite)));
+        Assert.Equal(1, _folder.GetFiles().Count(file => file.UnixFileMode == (UnixFileMode.UserRead | UnixFileMode.UserWrite)));
     }
 
     [Theory]
@@ -142,17 +141,11 @@ public sealed class JournalTests : IDisposable
     }
 
     [Fact]
-    public async Task A_table_is_paid_by_one_program_at_a_time_and_no_read_creates_its_journal()
+    public async Task The_journal_of_a_table_is_used_by_one_program_at_a_time()
     {
-        using (TableJournal first = new(Table), second = new(Table))
-        {
-            Assert.Empty(_folder.GetFiles());
-            await first.TryAppend("", 0, "resumed", default);
-            await Assert.ThrowsAsync<IOException>(() => second.TryAppend("", 0, "resumed", default));
-            Assert.Throws<IOException>(() => new TableJournal(Table));
-        }
-
-        Assert.False(File.Exists(TableJournal.PathOf(Table)));
+        await File.WriteAllTextAsync(TableJournal.PathOf(Table), Released);
+        using var first = new TableJournal(Table);
+        Assert.Throws<IOException>(() => new TableJournal(Table));
     }
 
     private async Task<byte[]> WriteTwoEntries()

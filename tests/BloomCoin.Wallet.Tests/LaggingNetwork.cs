@@ -19,6 +19,7 @@ internal sealed class LaggingNetwork
     private readonly Node[] _nodes;
     private readonly Dictionary<Hash256, (Transaction Transaction, int Height)> _confirmed = [];
     private readonly Dictionary<OutPoint, int> _spentAt = [];
+    private readonly Dictionary<PayerClaim, HashSet<Hash256>> _claimants = [];
     private int _height = 1;
 
     /// <param name="random">Decides the faults and the delays.</param>
@@ -185,7 +186,9 @@ internal sealed class LaggingNetwork
             foreach (var one in Pool.Values.ToList())
             {
                 var rival = InputsOf(one).Select(RivalOf).FirstOrDefault(block => block is not null);
-                if (rival is not null || InputsOf(one).Any(input => Find(input.TxId) is null)) Pool.Remove(one.Id);
+                if (rival is not null || InputsOf(one).Any(input => Find(input.TxId) is null)
+                    || (FindClaimant(ClaimOf(one)) ?? one).Id != one.Id)
+                    Pool.Remove(one.Id);
                 if (rival is not null && Find(one.Id) is null) _lostAt[one.Id] = rival.Height;
             }
 
@@ -213,6 +216,8 @@ internal sealed class LaggingNetwork
             if (Find(transaction.Id) is null)
             {
                 Pool.Add(transaction.Id, transaction);
+                if (ClaimOf(transaction) is { } claim)
+                    network._claimants[claim] = [.. network._claimants.GetValueOrDefault(claim, []), transaction.Id];
                 foreach (var input in InputsOf(transaction)) network.Accepted[input] = transaction.Id;
                 if (!IsFrozen) Relay(transaction);
             }
@@ -229,15 +234,16 @@ internal sealed class LaggingNetwork
         private HttpResponseMessage Get(string[] path)
         {
             var known = path is ["transactions", var txid, ..] ? Find(Hash256.Parse(txid)) : null;
-            var block = known is null ? null
-                : _sealedAlone.Contains(known.Id) ? new(_height + 1, new('a', 64), new ConfirmationFacts(1, 3, 2))
-                : network._confirmed.TryGetValue(known.Id, out var place) ? BlockAt(place.Height) : null;
+            var block = known is null ? null : BlockOf(known);
             return path switch
             {
                 ["network"] => Json(
                     new NetworkFacts("model", $"{TestBlocks.Genesis.Hash}", "", 1, new(0, [], 2) { Quorum = 2 }, [], []),
                     ApiJson.Default.NetworkFacts),
-                ["addresses", var address, "available"] => Json(ListCoins(Hash256.Parse(address)), ApiJson.Default.AvailableFacts),
+                ["addresses", var address, "available", var names] =>
+                    Json(ListCoins(Hash256.Parse(address)) with { Claims = FindClaims(address, names) }, ApiJson.Default.AvailableFacts),
+                ["addresses", var address, "claims", var names] =>
+                    Json(new ClaimsFacts(address, FindClaims(address, names)), ApiJson.Default.ClaimsFacts),
                 ["transactions", _] when known is not null => Json(
                     new FoundTransactionFacts(new($"{known.Id}", 0, false, [], [], 0, 0), block), ApiJson.Default.FoundTransactionFacts),
                 ["transactions", _, "raw"] when known is not null => new()
@@ -250,6 +256,23 @@ internal sealed class LaggingNetwork
                 _ => throw new InvalidOperationException($"{string.Join('/', path)} is not expected"),
             };
         }
+
+        private BlockPlaceFacts? BlockOf(Transaction known) =>
+            _sealedAlone.Contains(known.Id) ? new(_height + 1, new('a', 64), new ConfirmationFacts(1, 3, 2))
+            : network._confirmed.TryGetValue(known.Id, out var place) ? BlockAt(place.Height) : null;
+
+        private List<ClaimFacts> FindClaims(string payer, string names) => [.. names.Split(',').SelectMany(text => NodeStub.ClaimsOf(
+            Mark.TryParseHalf(text, out var name) && FindClaimant(new(Hash256.Parse(payer), name)) is { } one ? [(one, BlockOf(one))] : [],
+            [name]))];
+
+        /// <summary>Returns the transaction that has a claim at this node. One in a block comes first.</summary>
+        private Transaction? FindClaimant(PayerClaim? claim) => claim is null ? null
+            : network._claimants.GetValueOrDefault(claim, []).Select(Find).OfType<Transaction>().MinBy(one => Pool.ContainsKey(one.Id));
+
+        private PayerClaim? ClaimOf(Transaction transaction) =>
+            Mark.Of(transaction) is { } mark && transaction.Inputs[0].Spends is var first && Find(first.TxId) is { } parent
+                ? new(parent.Outputs[(int)first.Index].Address, mark.Name)
+                : null;
 
         private BlockPlaceFacts? BlockAt(int height) =>
             height > _height ? null : new(height, $"{height:x64}", new ConfirmationFacts(height < _height ? 2 : 1, 3, 2));
@@ -267,7 +290,8 @@ internal sealed class LaggingNetwork
             return Find(transaction.Id) is not null ? null
                 : inputs.Select(RivalOf).FirstOrDefault(block => block is not null) is { } rival ? ("Invalid", rival)
                 : inputs.Exists(input => Find(input.TxId) is null) ? ("Invalid", null)
-                : Pool.Values.SelectMany(InputsOf).Any(inputs.Contains) ? ("Conflict", null)
+                : Pool.Values.SelectMany(InputsOf).Any(inputs.Contains) || FindClaimant(ClaimOf(transaction)) is not null
+                    ? ("Conflict", null)
                 : Depth(transaction) > MaxAncestors ? ("NotRelayed", null)
                 : null;
         }

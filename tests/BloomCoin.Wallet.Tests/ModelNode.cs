@@ -33,20 +33,19 @@ internal sealed class ModelChain
 /// <summary>
 /// A node without peers, with a mempool of its own. It remembers nothing about transactions that it has dropped, as after a restart.
 /// </summary>
-internal sealed class ModelNode(ModelChain chain) : IWalletNode
+internal sealed class ModelNode(ModelChain chain) : NodeStub
 {
     private static readonly BlockPlaceFacts FinalBlock = new(7, new string('7', 64), new ConfirmationFacts(2, 3, 2));
 
+    private readonly HashSet<UInt128> _asked = [];
+
     public List<Transaction> Pool { get; } = [];
 
-    /// <summary>Whether the node seals its mempool before each look-up.</summary>
+    /// <summary>Whether the node seals its mempool before each look-up, except the first one of a name.</summary>
     public bool Seals { get; set; }
 
     /// <summary>Whether the outputs of pending transactions can be spent only after the next block.</summary>
     public bool IsChainFull { get; set; }
-
-    /// <summary>Whether the node returns the bytes of transactions.</summary>
-    public bool CanRead { get; init; } = true;
 
     public bool MayPay { get; set; } = true;
 
@@ -55,7 +54,7 @@ internal sealed class ModelNode(ModelChain chain) : IWalletNode
     /// <summary>Answers a request to wait for finality; by default as a node that cannot wait.</summary>
     public Func<bool> Wait { get; set; } = () => false;
 
-    public Task<bool> PaidBefore { get; set; } = Task.FromResult(false);
+    public Action<Transaction>? OnSubmission { get; set; }
 
     /// <summary>Delays each call, and may throw.</summary>
     public Func<Task> Delay { get; set; } = async () => await Task.Yield();
@@ -71,63 +70,70 @@ internal sealed class ModelNode(ModelChain chain) : IWalletNode
         Pool.Clear();
     }
 
-    public Task<(string Name, string Genesis)> GetNetwork(CancellationToken cancellation) =>
+    public override Task<(string Name, string Genesis)> GetNetwork(CancellationToken cancellation) =>
         Call(() => ("model", TestBlocks.Genesis.Hash.ToString()));
 
-    public Task<AvailableFacts> GetAvailable(Hash256 address, CancellationToken cancellation) => Call(() =>
+    public override Task<NodeAnswer<IReadOnlyList<ClaimFacts>>> FindClaims(
+        Hash256 payer, UInt128[] names, CancellationToken cancellation) =>
+        Call(() =>
+        {
+            if (!_asked.Add(names[0]) && Seals) Seal();
+            return new NodeAnswer<IReadOnlyList<ClaimFacts>>(ClaimsOf(payer, names));
+        });
+
+    public override Task<NodeAnswer<AvailableFacts>> GetFunds(
+        Hash256 address, UInt128[] names, CancellationToken cancellation) => Call(() =>
     {
         var spent = SpentByPool();
         var coins = (
             from transaction in chain.Transactions.Values.Concat(Pool)
             from output in transaction.Outputs.Index()
             let place = new OutPoint(transaction.Id, (uint)output.Index)
-            where output.Item.Address == address && !chain.Spent.Contains(place) && !spent.Contains(place)
+            where output.Item.Address == address && output.Item.Amount > 0 && !chain.Spent.Contains(place) && !spent.Contains(place)
             orderby output.Item.Amount descending
             select new AvailableOutputFacts(place.ToString(), output.Item.Amount, Pool.Contains(transaction))).ToList();
         var all = coins.Aggregate(0ul, (sum, coin) => sum + coin.Amount);
         coins.RemoveAll(coin => coin.Pending && IsChainFull);
         var sum = coins.Aggregate(0ul, (sum, coin) => sum + coin.Amount);
-        return new AvailableFacts(address.ToString(), 7, sum, 0, all - sum, [.. coins.Take(999)]) { FeeRate = chain.FeeRate ?? 1 };
+        return new NodeAnswer<AvailableFacts>(new(address.ToString(), 7, sum, 0, all - sum, [.. coins.Take(999)])
+        {
+            FeeRate = chain.FeeRate ?? 1,
+            Claims = ClaimsOf(address, names),
+        });
     });
 
-    public Task CheckRightToPay(CancellationToken cancellation) =>
+    public override Task CheckRightToPay(CancellationToken cancellation) =>
         MayPay ? Task.CompletedTask : throw new NodeException("no right") { Status = HttpStatusCode.Forbidden };
 
-    public Task<bool> HasFeeRate(int height, CancellationToken cancellation) => Task.FromResult(chain.FeeRate is not null);
+    public override Task<bool> HasFeeRate(int height, CancellationToken cancellation) => Task.FromResult(chain.FeeRate is not null);
 
-    public Task Submit(Transaction transaction, CancellationToken cancellation) => Call(() =>
+    public override Task<NodeAnswer<Hash256>> Submit(Transaction transaction, CancellationToken cancellation) => Call(() =>
     {
-        if (Lookup(transaction.Id) is not null) return true;
+        OnSubmission?.Invoke(transaction);
+        if (Lookup(transaction.Id) is not null) return new NodeAnswer<Hash256>(transaction.Id);
         var inputs = transaction.Inputs.Select(input => input.Spends).ToList();
         if (inputs.Exists(chain.Spent.Contains)) throw Refusal("Invalid", FinalBlock);
         if (inputs.Exists(input => Lookup(input.TxId) is null)) throw Refusal("Invalid");
         if (inputs.Exists(SpentByPool().Contains)) throw Refusal("Conflict");
+        if (FindRival(transaction) is { } rival) throw Refusal(rival.Block is null ? "Conflict" : "Invalid", rival.Block);
         Assert.InRange(transaction.Bytes.Length, 1, Constants.MaxTransactionLength);
         Assert.All(transaction.Outputs, output => Assert.InRange(output.Amount, 0ul, Constants.MaxAmount));
         if (FeeOf(transaction) < chain.FeeRate * (ulong)transaction.Bytes.Length) throw Refusal("FeeTooLow");
         Pool.Add(transaction);
-        return true;
+        return new(transaction.Id);
     });
 
-    public Task<TransactionStatus?> Find(Hash256 txid, CancellationToken cancellation) => Call(() =>
+    public override Task<KnownTransaction?> Find(Hash256 txid, CancellationToken cancellation) => Call(() =>
     {
         if (Seals) Seal();
-        return Lookup(txid) is null ? null : new TransactionStatus(chain.Transactions.ContainsKey(txid) ? FinalBlock : null, false, null);
+        return Lookup(txid) is null ? null : new KnownTransaction(BlockOf(txid));
     });
 
-    public Task<bool> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation) => Task.FromResult(Wait());
+    public override Task<bool> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation) => Task.FromResult(Wait());
 
-    public Task<Transaction?> Read(Hash256 txid, CancellationToken cancellation) => Call(() => CanRead ? Lookup(txid) : null);
+    public override Task<Transaction?> Read(Hash256 txid, CancellationToken cancellation) => Call(() => Lookup(txid));
 
-    public Task<TimeSpan?> FindBlockTime(CancellationToken cancellation) => Task.FromResult(BlockTime);
-
-    public Task<bool> HasPaid(Hash256 address, CancellationToken cancellation) => PaidBefore;
-
-    public Task<Receipt> GetReceipt(Hash256 txid, CancellationToken cancellation) =>
-        throw new NodeException("no answer about the receipt");
-
-    public IAsyncEnumerable<PaymentEventFacts> Follow(Hash256 address, string? after, CancellationToken cancellation) =>
-        throw new NotSupportedException();
+    public override Task<TimeSpan?> FindBlockTime(CancellationToken cancellation) => Task.FromResult(BlockTime);
 
     public ulong FeeOf(Transaction transaction) => checked(
         transaction.Inputs.Aggregate(0ul, (sum, input) => sum + Lookup(input.Spends.TxId)!.Outputs[(int)input.Spends.Index].Amount)
@@ -135,6 +141,19 @@ internal sealed class ModelNode(ModelChain chain) : IWalletNode
 
     private static NodeException Refusal(string outcome, BlockPlaceFacts? rival = null) =>
         new(outcome) { Status = HttpStatusCode.UnprocessableEntity, Outcome = outcome, Rival = rival };
+
+    private BlockPlaceFacts? BlockOf(Hash256 txid) => chain.Transactions.ContainsKey(txid) ? FinalBlock : null;
+
+    private Hash256? PayerOf(Transaction transaction) =>
+        transaction.Inputs[0].Spends is var first ? Lookup(first.TxId)?.Outputs[(int)first.Index].Address : null;
+
+    private List<ClaimFacts> ClaimsOf(Hash256 payer, UInt128[] names) => ClaimsOf(
+        chain.Transactions.Values.Concat(Pool).Where(one => PayerOf(one) == payer).Select(one => (one, BlockOf(one.Id))), names);
+
+    /// <summary>Returns the claim that another transaction has of the same name.</summary>
+    private ClaimFacts? FindRival(Transaction transaction) => Mark.Of(transaction) is { } mark
+        ? ClaimsOf(PayerOf(transaction)!.Value, [mark.Name]).Find(claim => claim.Txid != $"{transaction.Id}")
+        : null;
 
     private HashSet<OutPoint> SpentByPool() => [.. Pool.SelectMany(transaction => transaction.Inputs).Select(input => input.Spends)];
 
@@ -144,7 +163,8 @@ internal sealed class ModelNode(ModelChain chain) : IWalletNode
     {
         foreach (var transaction in Pool.ToList())
         {
-            if (transaction.Inputs.Any(input => chain.Spent.Contains(input.Spends) || Lookup(input.Spends.TxId) is null))
+            if (transaction.Inputs.Any(input => chain.Spent.Contains(input.Spends) || Lookup(input.Spends.TxId) is null)
+                || FindRival(transaction) is not null)
                 Pool.Remove(transaction);
         }
     }

@@ -9,13 +9,12 @@ public sealed class PaymentIdTests : IDisposable
 
     private readonly PrivateKey _key = TestBlocks.VectorKey(0);
     private readonly ModelChain _chain = new();
-    private readonly MemoryJournal _journal = new();
     private readonly BloomWallet _wallet;
 
     public PaymentIdTests()
     {
         _chain.Fund(_key.Address, 1_000_000);
-        _wallet = new BloomWallet(new ModelNode(_chain) { Seals = true }, _key, _journal) { Time = new SkippingTime() };
+        _wallet = new BloomWallet(new ModelNode(_chain) { Seals = true }, _key) { Time = new SkippingTime() };
     }
 
     public void Dispose()
@@ -30,7 +29,7 @@ public sealed class PaymentIdTests : IDisposable
         foreach (var id in (string[])["träger-7\r", "träger-7", "\ufeffträger-7\r\n", " träger-7\u00a0", "tra\u0308ger-7"])
             await _wallet.Pay(id, Bob);
         Assert.Single(_chain.PaidTo(Bob.Address));
-        Assert.Single(await _wallet.ListTransactions("träger-7 "));
+        Assert.Equal(OrderState.Paid, (await _wallet.FindOrder("träger-7 ")).State);
     }
 
     [Fact]
@@ -40,16 +39,5 @@ public sealed class PaymentIdTests : IDisposable
             Assert.Contains("not UTF-8", (await Assert.ThrowsAsync<PaymentException>(() => _wallet.Pay(id, Bob))).Message);
         await Assert.ThrowsAsync<ArgumentException>(() => _wallet.Pay(" \r", Bob));
         Assert.Empty(_chain.PaidTo(Bob.Address));
-    }
-
-    [Theory]
-    [InlineData("INV-7\r", "INV-7"), InlineData("INV-7\n", "INV-7"), InlineData("\ufeffINV-7\r", "INV-7"), InlineData(" INV-7", " INV-7")]
-    [InlineData("tr\ufffdger", "träger"), InlineData("tra\u0308ger", "träger")]
-    public async Task An_id_that_version_0_3_0_has_stored_as_it_came_still_counts(string stored, string corrected)
-    {
-        await _wallet.Pay("first", Bob);
-        await _journal.TryAppend(stored, 0, (await _journal.Read("first", default))[0], default);
-        Assert.True((await _wallet.Pay(stored, Bob)).IsRepeated);
-        Assert.True((await _wallet.Pay(corrected, Bob)).IsRepeated);
     }
 }

@@ -13,7 +13,6 @@ public sealed class ServiceTests : IDisposable
 
     private readonly PrivateKey _key = TestBlocks.VectorKey(0);
     private readonly ModelChain _chain = new();
-    private readonly MemoryJournal _journal = new();
     private readonly List<string> _notes = [];
     private readonly ModelNode _node;
     private readonly BloomWallet _wallet;
@@ -21,7 +20,7 @@ public sealed class ServiceTests : IDisposable
     public ServiceTests()
     {
         _node = new ModelNode(_chain) { Seals = true };
-        _wallet = new(_node, _key, _journal) { Time = new SkippingTime(), OnNote = _notes.Add };
+        _wallet = new(_node, _key) { Time = new SkippingTime(), OnNote = _notes.Add };
     }
 
     public void Dispose()
@@ -43,7 +42,7 @@ public sealed class ServiceTests : IDisposable
             }
         }
 
-        Assert.Empty(await _journal.Read("x", default));
+        Assert.Empty(_node.Pool);
     }
 
     [Fact]   // the replicas take each other's coins, so that many signed transactions are discarded
@@ -52,7 +51,7 @@ public sealed class ServiceTests : IDisposable
         _chain.Fund(_key.Address, 500 * Coin);
         var answers = await Task.WhenAll(Enumerable.Range(0, 40).Select(async number =>
         {
-            using var replica = new BloomWallet(_node, _key, _journal) { Time = new SkippingTime() };
+            using var replica = new BloomWallet(_node, _key) { Time = new SkippingTime() };
             return await replica.Pay($"order {number / 4}", Bob);
         }));
 
@@ -64,7 +63,7 @@ public sealed class ServiceTests : IDisposable
     public void During_an_outage_50_calls_fail_together_and_not_one_after_another()
     {
         var time = new SimulatedTime();
-        using var wallet = new BloomWallet(_node, _key, _journal) { Time = time };
+        using var wallet = new BloomWallet(_node, _key) { Time = time };
         time.Run(async () =>
         {
             await wallet.Estimate("learns the network", new WalletOrder(Bob));
@@ -79,22 +78,6 @@ public sealed class ServiceTests : IDisposable
     }
 
     [Fact]
-    public async Task The_note_about_a_new_journal_comes_once_for_all_first_calls()
-    {
-        _chain.Fund(_key.Address, Enumerable.Repeat(2 * Coin, 20));
-        var (notes, slow) = (new System.Collections.Concurrent.ConcurrentQueue<string>(), new TaskCompletionSource<bool>());
-        (_node.PaidBefore, _node.Delay) = (slow.Task, () => Task.CompletedTask);
-        var folder = Directory.CreateTempSubdirectory("bloom-wallet-");
-        var journal = new FileJournal(Path.Combine(folder.FullName, "journal"));
-        using var wallet = new BloomWallet(_node, _key, journal) { OnNote = notes.Enqueue };
-        var calls = Enumerable.Range(0, 20).Select(id => wallet.Send($"{id}", new WalletOrder(Bob), TimeSpan.Zero)).ToList();
-        slow.SetResult(false);
-        await Task.WhenAll(calls);
-        folder.Delete(recursive: true);
-        Assert.Single(notes, note => note.Contains("is new", StringComparison.Ordinal));
-    }
-
-    [Fact]
     public async Task A_missing_right_can_be_told_from_a_low_balance()
     {
         Assert.False((await Assert.ThrowsAsync<PaymentException>(() => _wallet.Pay("x", Bob))).IsForbidden);
@@ -103,21 +86,22 @@ public sealed class ServiceTests : IDisposable
 
         var refusal = await Assert.ThrowsAsync<PaymentException>(() => _wallet.Pay("x", Bob));
         Assert.Equal((PaymentFailure.Refused, true), (refusal.Failure, refusal.IsForbidden));
-        Assert.Empty(await _journal.Read("x", default));
+        Assert.Empty(_node.Pool);
     }
 
     [Fact]   // a node with other tokens may have accepted a copy of the request
-    public async Task A_submission_that_lacks_the_right_keeps_its_id()
+    public async Task A_submission_that_lacks_the_right_leaves_the_order_undecided()
     {
         _chain.Fund(_key.Address, 50 * Coin);
-        _node.Delay = async () =>
+        Hash256? sent = null;
+        _node.OnSubmission = transaction =>
         {
-            if (await _journal.Read("x", default) is [_]) throw new NodeException("no right") { Status = HttpStatusCode.Forbidden };
+            sent = transaction.Id;
+            throw new NodeException("no right") { Status = HttpStatusCode.Forbidden };
         };
 
         var refusal = await Assert.ThrowsAsync<PaymentException>(() => _wallet.Pay("x", Bob));
-        var stored = Assert.Single(await _wallet.ListTransactions("x"));
-        Assert.Equal((PaymentFailure.NoAnswer, true, stored.Id), (refusal.Failure, refusal.IsForbidden, refusal.Undecided));
+        Assert.Equal((PaymentFailure.NoAnswer, true, sent), (refusal.Failure, refusal.IsForbidden, refusal.Undecided));
     }
 
     [Theory, InlineData(false), InlineData(true)]

@@ -1,4 +1,3 @@
-using BloomCoin.Chain;
 using BloomCoin.Keys;
 using static BloomCoin.Wallet.Tests.Searches;
 
@@ -18,7 +17,7 @@ public sealed class SeveralNodesTests : IDisposable
     {
         var (network, orders) = (Create(random, time, losesPayments: false), 40);
         using var node = network.Connect();
-        using var wallet = new BloomWallet(node, _key, new MemoryJournal());
+        using var wallet = new BloomWallet(node, _key) { Random = new Random(1) };
         time.Run(async () =>
         {
             await ForEach(orders, atOnce: random.GetItems([1, 10, 40], 1)[0], async number =>
@@ -36,10 +35,9 @@ public sealed class SeveralNodesTests : IDisposable
     [Fact]   // each id is paid by two of them at once
     public void Programs_that_are_killed_pay_each_id_once_at_nodes_that_lose_payments() => Search((random, time) =>
     {
-        var (network, journal, orders) = (Create(random, time, losesPayments: true), new FailingJournal(random), 12);
+        var (network, orders) = (Create(random, time, losesPayments: true), 12);
         using var node = network.Connect();
-        BloomWallet[] wallets = [.. Enumerable.Range(0, 3).Select(_ => new BloomWallet(node, _key, journal))];
-        network.OnSubmission = transaction => Assert.True(journal.Allows(transaction), "a transaction is sent that its id does not have");
+        BloomWallet[] wallets = [.. Enumerable.Range(0, 3).Select(_ => new BloomWallet(node, _key) { Random = random })];
         time.Run(async () =>
         {
             await ForEach(2 * orders, atOnce: 8, async call =>
@@ -51,7 +49,7 @@ public sealed class SeveralNodesTests : IDisposable
                     var failure = await Record.ExceptionAsync(
                         () => wallets[random.Next(wallets.Length)].Pay($"{number}", new Payee(TestBlocks.Bob, (ulong)number), kill.Token));
                     if (failure is null) return;
-                    Assert.True(failure is NodeException or OperationCanceledException or IOException, $"{failure}");
+                    Assert.True(failure is NodeException or OperationCanceledException, $"{failure}");
                 }
             });
             await Task.Delay(TimeSpan.FromSeconds(30), time);
@@ -69,7 +67,7 @@ public sealed class SeveralNodesTests : IDisposable
             LongestLag = 500,
         };
         using var node = network.Connect();
-        using var wallet = new BloomWallet(node, _key, new MemoryJournal());
+        using var wallet = new BloomWallet(node, _key) { Random = new Random(1) };
         var amounts = Amounts(1100).Select(amount => amount == 1100 ? 2300 * Coin : amount).ToList();
         time.Run(async () =>
         {
@@ -81,22 +79,17 @@ public sealed class SeveralNodesTests : IDisposable
     }
 
     [Fact]
-    public void A_balance_that_is_too_low_is_refused_before_the_nodes_agree() => Search((random, time) =>
+    public void An_order_that_only_a_spent_coin_could_pay_is_refused_once_the_nodes_agree() => Search((random, time) =>
     {
-        var network = new LaggingNetwork(random, time, _key.Address, [10 * Coin]) { LongestLag = 30_000, BlockMilliseconds = 30_000 };
+        var network = new LaggingNetwork(random, time, _key.Address, [10 * Coin]) { LongestLag = 3000 };
         using var node = network.Connect();
-        using var wallet = new BloomWallet(node, _key, new MemoryJournal());
+        using var wallet = new BloomWallet(node, _key) { Random = random };
         time.Run(async () =>
         {
             await wallet.Send("first", new WalletOrder(new Payee(TestBlocks.Bob, 6 * Coin)), TimeSpan.Zero);
-            foreach (var coins in (ulong[])[11, 5])
-            {
-                var payee = new Payee(TestBlocks.Bob, coins * Coin);
-                var refusal = await Assert.ThrowsAsync<PaymentException>(() => wallet.Pay("second", payee));
-                Assert.Equal(PaymentFailure.Refused, refusal.Failure);
-                Assert.Contains("1 spendable output holds 3.9999", refusal.Message, StringComparison.Ordinal);
-                Assert.InRange(time.GetElapsedTime(0).TotalSeconds, 0, 0.1);
-            }
+            var refusal = await Assert.ThrowsAsync<PaymentException>(() => wallet.Pay("second", new Payee(TestBlocks.Bob, 5 * Coin)));
+            Assert.Equal((PaymentFailure.Refused, 0), (refusal.Failure, network.Rivals));
+            Assert.Contains("1 spendable output holds 3.9999", refusal.Message, StringComparison.Ordinal);
         });
     });
 
@@ -105,7 +98,7 @@ public sealed class SeveralNodesTests : IDisposable
     {
         var network = new LaggingNetwork(random, time, _key.Address, Enumerable.Repeat(Coin, 1001)) { LongestLag = 500 };
         using var node = network.Connect();
-        using var wallet = new BloomWallet(node, _key, new MemoryJournal());
+        using var wallet = new BloomWallet(node, _key) { Random = new Random(1) };
         ulong[] amounts = [Coin / 10, (1000 * Coin) + (Coin / 2)];
         time.Run(async () =>
         {
@@ -115,41 +108,19 @@ public sealed class SeveralNodesTests : IDisposable
         Assert.Equal(amounts, network.PaidTo(TestBlocks.Bob));
     }, seeds: 6);
 
-    [Fact]   // the nodes count the first change although it is too small for their lists, and they lack the second payment
-    public void A_refusal_counts_small_change_once() => Search((random, time) =>
-    {
-        var network = new LaggingNetwork(random, time, _key.Address, Enumerable.Repeat(Coin, 1010))
-        {
-            LongestLag = 5000,
-            BlockMilliseconds = 600_000,
-        };
-        using var node = network.Connect();
-        using var wallet = new BloomWallet(node, _key, new MemoryJournal());
-        var order = new WalletOrder(new Payee(TestBlocks.Bob, Coin / 2));
-        time.Run(async () =>
-        {
-            await Task.Delay(TimeSpan.FromSeconds(6), time);
-            await wallet.Send("first", order, TimeSpan.Zero);
-            await Task.Delay(TimeSpan.FromSeconds(6), time);
-            await wallet.Send("second", order, TimeSpan.Zero);
-            var refusal = await Assert.ThrowsAsync<PaymentException>(() => wallet.Pay("third", new Payee(TestBlocks.Bob, 2000 * Coin)));
-            Assert.Contains(" 1008.9999", refusal.Message, StringComparison.Ordinal);
-        });
-    }, seeds: 6);
-
     [Fact]
     public void Orders_that_wait_together_share_one_read_of_the_coins()
     {
         var time = new SimulatedTime();
         var network = new LaggingNetwork(new(1), time, _key.Address, Enumerable.Repeat(Coin, 200));
         using var node = network.Connect();
-        using var wallet = new BloomWallet(node, _key, new MemoryJournal());
+        using var wallet = new BloomWallet(node, _key) { Random = new Random(1) };
         time.Run(() => ForEach(100, atOnce: 100, number => wallet.Pay($"{number}", new Payee(TestBlocks.Bob, (ulong)number))));
         Assert.Equal(Amounts(100), network.PaidTo(TestBlocks.Bob));
         Assert.InRange(network.CoinReads, 1, 4);
     }
 
-    /// <summary>Repeats a call that has found no node, and so has stored nothing.</summary>
+    /// <summary>Repeats a call that has found no node, and so has submitted nothing.</summary>
     private static async Task<Payout> UntilAnswered(Func<Task<Payout>> call)
     {
         while (true)
@@ -175,26 +146,4 @@ public sealed class SeveralNodesTests : IDisposable
             NamesCauses = random.Next(2) == 0,
             LosesPayments = losesPayments,
         };
-
-    /// <summary>A journal whose writes sometimes fail, before or after they are durable.</summary>
-    private sealed class FailingJournal(Random random) : IPaymentJournal
-    {
-        private readonly MemoryJournal _entries = new();
-        private readonly HashSet<string> _signed = [];
-
-        /// <summary>Returns whether a transaction was stored by its own id, and not only as the parent of another one.</summary>
-        public bool Allows(Transaction transaction) => _signed.Contains(Convert.ToHexStringLower(transaction.Bytes.Span));
-
-        public Task<IReadOnlyList<string>> Read(string id, CancellationToken cancellation) => _entries.Read(id, cancellation);
-
-        public async Task<bool> TryAppend(string id, int number, string entry, CancellationToken cancellation)
-        {
-            await Task.Yield();
-            var fault = random.Next(20);
-            if (fault == 0) throw new IOException("the disk fails");
-            if (!await _entries.TryAppend(id, number, entry, cancellation)) return false;
-            _signed.Add(entry.Split(' ')[^1]);
-            return fault == 1 ? throw new IOException("the disk fails") : true;
-        }
-    }
 }

@@ -12,13 +12,12 @@ public sealed class WalletTests : IDisposable
     private readonly PrivateKey _key = TestBlocks.VectorKey(0);
     private readonly ModelChain _chain = new();
     private readonly ModelNode _node;
-    private readonly MemoryJournal _journal = new();
     private readonly BloomWallet _wallet;
 
     public WalletTests()
     {
         _node = new ModelNode(_chain) { Seals = true };
-        _wallet = Open(_node, _journal);
+        _wallet = Open(_node);
     }
 
     public void Dispose()
@@ -35,16 +34,13 @@ public sealed class WalletTests : IDisposable
         var first = await _wallet.Pay("refund", payee);
         var again = await _wallet.Pay("refund", new WalletOrder(payee) { Fee = PaymentFee.PerByte(5) });
         Assert.Equal((false, true, first.Parts[0].Transaction.Id), (first.IsRepeated, again.IsRepeated, again.Parts[0].Transaction.Id));
-        Assert.Equal((true, "no answer about the receipt"), (first.IsFinal, first.Parts[0].WhyNoReceipt));
+        Assert.Equal((true, "there are no votes"), (first.IsFinal, first.Parts[0].WhyNoReceipt));
 
         WalletOrder[] others =
             [new(payee with { Amount = 2 }), new(payee with { Reference = null }), new(payee, payee), WalletOrder.All(payee)];
         foreach (var other in others)
             Assert.Equal(
                 PaymentFailure.OtherOrder, (await Assert.ThrowsAsync<PaymentException>(() => _wallet.Pay("refund", other))).Failure);
-        using var stranger = PrivateKey.Generate();
-        using var wallet = new BloomWallet(_node, stranger, _journal);
-        Assert.Contains("another key", (await Assert.ThrowsAsync<PaymentException>(() => wallet.Pay("refund", payee))).Message);
         Assert.Equal([Coin], _chain.PaidTo(TestBlocks.Bob));
     }
 
@@ -55,12 +51,12 @@ public sealed class WalletTests : IDisposable
         var (address, requests) = (new Hash256(service.PublicKey.Export(KeyBlobFormat.RawPublicKey)), 0);
         using var key = PrivateKey.FromSigner(address, message =>
             ++requests == 1 ? throw new TimeoutException() : SignatureAlgorithm.Ed25519.Sign(service, message));
-        using var wallet = new BloomWallet(_node, key, _journal) { Time = _wallet.Time };
+        using var wallet = new BloomWallet(_node, key) { Time = _wallet.Time };
         _chain.Fund(address, 50 * Coin);
         var payee = new Payee(TestBlocks.Bob, Coin);
 
         Assert.IsType<TimeoutException>((await Assert.ThrowsAsync<SignerException>(() => wallet.Pay("x", payee))).InnerException);
-        Assert.Empty(await wallet.ListTransactions("x"));
+        Assert.Equal(OrderState.Unknown, (await wallet.FindOrder("x")).State);
         Assert.True((await wallet.Pay("x", payee)).IsFinal);
         Assert.Equal([Coin], _chain.PaidTo(TestBlocks.Bob));
     }
@@ -79,25 +75,14 @@ public sealed class WalletTests : IDisposable
     }
 
     [Theory, InlineData(null), InlineData(1ul), InlineData(2ul)]   // without a rate, nodes advise the rate 1 and take any fee
-    public async Task A_fixed_fee_below_the_rate_is_refused_before_anything_is_stored(ulong? rate)
+    public async Task A_fixed_fee_below_the_rate_is_refused_before_anything_is_signed(ulong? rate)
     {
         _chain.Fund(_key.Address, 50 * Coin);
         _chain.FeeRate = rate;
-        var order = new WalletOrder(new Payee(TestBlocks.Bob, 10)) { Fee = PaymentFee.Fixed(195) };
+        var order = new WalletOrder(new Payee(TestBlocks.Bob, 10)) { Fee = PaymentFee.Fixed(235) };
         var failure = (PaymentException?)await Record.ExceptionAsync(() => _wallet.Pay("x", order));
         Assert.Equal(rate is null ? null : PaymentFailure.Refused, failure?.Failure);
-        Assert.Equal(rate is null, (await _journal.Read("x", default)).Count > 0);
-    }
-
-    [Fact]
-    public async Task An_order_with_a_low_fee_is_not_refused_once_another_call_has_paid_its_id()
-    {
-        _chain.Fund(_key.Address, 50 * Coin, 50 * Coin);
-        _chain.FeeRate = 2;
-        var (payee, slow, calls) = (new Payee(TestBlocks.Bob, 10), new ModelNode(_chain), 0);
-        slow.Delay = () => ++calls == 2 ? _wallet.Pay("x", payee) : Task.CompletedTask;   // the first call asks for the network
-        using var wallet = Open(slow, _journal);
-        Assert.True((await wallet.Pay("x", new WalletOrder(payee) { Fee = PaymentFee.Fixed(1) })).IsRepeated);
+        Assert.Equal(rate is null, _chain.PaidTo(TestBlocks.Bob).Any());
     }
 
     [Fact]
@@ -113,9 +98,10 @@ public sealed class WalletTests : IDisposable
             var chosen = new HashSet<OutPoint>();
             for (var program = 0; program < 8; program++)
             {
-                using var wallet = Open(new ModelNode(chain), new MemoryJournal());
+                using var wallet = Open(new ModelNode(chain));
                 var (largest, sent) = (await wallet.Sign(order), (await wallet.Send("x", order, TimeSpan.Zero)).Parts[0]);
-                Assert.True(sent.Transaction.Inputs.Count <= largest.Transaction.Inputs.Count && sent.Fee <= largest.Fee, $"run {run}");
+                Assert.InRange(sent.Transaction.Inputs.Count, 1, largest.Transaction.Inputs.Count);
+                Assert.True(sent.Fee <= largest.Fee + TransactionOutput.Length, $"run {run}");   // the mark
                 chosen.UnionWith(sent.Transaction.Inputs.Select(input => input.Spends));
             }
 
@@ -123,39 +109,14 @@ public sealed class WalletTests : IDisposable
         }
     }
 
-    [Theory]   // another node still has the first transaction, and a larger coin has arrived since
-    [InlineData(Coin, false, false), InlineData(Coin, false, true), InlineData(Coin, true, false)]
-    [InlineData((2 * Coin) - 156, false, false), InlineData((2 * Coin) - 156, false, true)]   // no change can pay the higher fee
-    public async Task A_stored_payment_whose_fee_has_become_too_low_is_replaced_with_the_same_coins(
-        ulong amount, bool paysAll, bool firstWins)
-    {
-        _chain.Fund(_key.Address, 2 * Coin);
-        var order = paysAll ? WalletOrder.All(new Payee(TestBlocks.Bob, 0)) : new WalletOrder(new Payee(TestBlocks.Bob, amount));
-        var other = new ModelNode(_chain);
-        using (var wallet = Open(other, _journal)) await wallet.Send("x", order, TimeSpan.Zero);
-        _chain.Fund(_key.Address, 50 * Coin);
-        (_chain.FeeRate, _node.Seals) = (5, false);
-
-        var dearer = (await _wallet.Send("x", order, TimeSpan.Zero)).Parts[0];
-        var first = Assert.Single(other.Pool);
-        Assert.Equal(first.Inputs[0].Spends, dearer.Transaction.Inputs[0].Spends);
-        Assert.Equal(5 * (ulong)dearer.Transaction.Bytes.Length, dearer.Fee);
-        (firstWins ? other : _node).Seal();
-        Assert.Equal(firstWins ? first.Id : dearer.Transaction.Id, (await _wallet.Pay("x", order)).Parts[0].Transaction.Id);
-        other.Seal();
-        _node.Seal();
-        Assert.Single(_chain.PaidTo(TestBlocks.Bob));
-    }
-
     [Fact]
     public async Task Without_blocks_Send_ends_after_a_minute_and_says_whether_anything_is_undecided()
     {
         _chain.Fund(_key.Address, 50 * Coin);
-        var order = new WalletOrder(new Payee(TestBlocks.Bob, Coin));
-        using (var wallet = Open(new ModelNode(_chain), _journal)) await wallet.Send("displaced", order, TimeSpan.Zero);
         (_node.Seals, _node.IsChainFull) = (false, true);
-        await _wallet.Send("rival", order, TimeSpan.Zero);
-        foreach (var (id, isUndecided) in ((string, bool)[])[("new", false), ("displaced", true)])
+        await _wallet.Send("taken", new WalletOrder(new Payee(TestBlocks.Bob, 1)), TimeSpan.Zero);
+        var order = new WalletOrder(new Payee(TestBlocks.Bob, Coin));
+        foreach (var (id, isUndecided) in ((string, bool)[])[("new", false), ("taken", true)])
         {
             var begun = _wallet.Time.GetTimestamp();
             var late = await Assert.ThrowsAsync<PaymentException>(() => _wallet.Send(id, order, TimeSpan.Zero));
@@ -164,13 +125,70 @@ public sealed class WalletTests : IDisposable
         }
     }
 
+    [Theory, InlineData(false), InlineData(true)]   // a node that is cut off has the payment
+    public async Task Either_a_payment_or_its_cancellation_is_final_and_everybody_learns_which(bool paymentWins)
+    {
+        _chain.Fund(_key.Address, 50 * Coin, 50 * Coin);
+        var (other, payee) = (new ModelNode(_chain), new Payee(TestBlocks.Bob, Coin));
+        using var elsewhere = Open(other);
+        await elsewhere.Send("x", new WalletOrder(payee), TimeSpan.Zero);
+        Assert.Equal((OrderState.Unknown, OrderState.Open), ((await _wallet.FindOrder("x")).State, (await elsewhere.FindOrder("x")).State));
+        if (paymentWins) _node.OnSubmission = _ => other.Seal();
+
+        var expected = paymentWins ? OrderState.Paid : OrderState.Cancelled;
+        Assert.Equal(expected, (await _wallet.Cancel("x")).State);
+        other.Seal();
+        Assert.Equal(expected, (await elsewhere.FindOrder("x")).State);
+        var failure = (PaymentException?)await Record.ExceptionAsync(() => _wallet.Pay("x", payee));
+        Assert.Equal(paymentWins ? null : PaymentFailure.Cancelled, failure?.Failure);
+        Assert.Equal(paymentWins, _chain.PaidTo(TestBlocks.Bob).Any());
+    }
+
+    [Fact]
+    public async Task The_later_parts_of_an_order_wait_for_the_first_and_can_be_cancelled()
+    {
+        _chain.Fund(_key.Address, 50 * Coin, 50 * Coin);
+        var order = new WalletOrder(Enumerable.Repeat(new Payee(TestBlocks.Bob, 1), 401));
+        _node.Seals = false;
+        Assert.Equal(200, (await Assert.ThrowsAsync<PaymentException>(() => _wallet.Send("x", order, TimeSpan.Zero))).Payees);
+        Assert.Single(_node.Pool);
+
+        _node.Seals = true;
+        Assert.Equal(OrderState.Open, (await _wallet.FindOrder("x")).State);
+        Assert.Equal(OrderState.PartlyPaid, (await _wallet.Cancel("x")).State);
+        var failure = await Assert.ThrowsAsync<PaymentException>(() => _wallet.Pay("x", order));
+        Assert.Equal((PaymentFailure.Cancelled, 200, 200), (failure.Failure, failure.Payees, _chain.PaidTo(TestBlocks.Bob).Count()));
+    }
+
+    [Fact]   // a wallet of the third key was open before the succession
+    public async Task A_key_pays_no_id_again_that_one_of_its_predecessors_has_paid()
+    {
+        using PrivateKey second = TestBlocks.VectorKey(2), third = TestBlocks.VectorKey(3), side = TestBlocks.VectorKey(4);
+        using BloomWallet middle = Open(_node, second), last = Open(_node, third), beside = Open(_node, side);
+        _chain.Fund(_key.Address, 50 * Coin);
+        _chain.Fund(side.Address, 50 * Coin);
+        var payee = new Payee(TestBlocks.Bob, Coin);
+        await _wallet.Pay("a", payee);
+        await beside.Pay("b", payee);
+        Assert.Equal(OrderState.Unknown, (await last.FindOrder("a")).State);
+        foreach (var (from, to) in ((BloomWallet, PrivateKey)[])[(_wallet, second), (middle, third), (beside, third), (middle, third)])
+        {
+            using var heir = Open(_node, to);
+            await heir.Succeed(from, default);
+            await from.Pay($"move to {to.Address}", WalletOrder.All(new Payee(to.Address, 0)));
+        }
+
+        foreach (var id in (string[])["a", "b", "c"]) Assert.Equal(id != "c", (await last.Pay(id, payee)).IsRepeated);
+        Assert.Equal(3, _chain.PaidTo(TestBlocks.Bob).Count());
+    }
+
     [Fact]   // also when the first one spends all coins, so that the others find too little
     public async Task Programs_that_pay_the_same_id_at_the_same_time_all_get_the_one_payment()
     {
-        _chain.Fund(_key.Address, Coin + 156);
+        _chain.Fund(_key.Address, Coin + 196);
         var payouts = await Task.WhenAll(Enumerable.Range(0, 8).Select(async _ =>
         {
-            using var wallet = Open(_node, _journal);
+            using var wallet = Open(_node);
             return await wallet.Pay("refund", new Payee(TestBlocks.Bob, Coin));
         }));
         Assert.Single(payouts.Select(payout => payout.Parts[0].Transaction.Id).Distinct());
@@ -183,7 +201,13 @@ public sealed class WalletTests : IDisposable
         _chain.Fund(_key.Address, 5000 * Coin);
         var order = new WalletOrder(Enumerable.Range(1, 1100).Select(i => new Payee(TestBlocks.Bob, (ulong)i, new string('x', 128))));
         var cutOff = new ModelNode(_chain);
-        using (var wallet = Open(cutOff, _journal)) Assert.Equal(3, (await wallet.Send("payroll", order, TimeSpan.Zero)).Parts.Count);
+        using (var wallet = Open(cutOff))
+        {
+            cutOff.Wait = () => cutOff.Seals = _chain.Transactions.Count == 1;
+            cutOff.OnSubmission = _ => cutOff.Seals = false;
+            Assert.Equal(28, (await wallet.Send("payroll", order, TimeSpan.Zero)).Parts.Count);
+        }
+
         await PayRival();
 
         Assert.True((await _wallet.Pay("payroll", order)).IsFinal);
@@ -194,7 +218,7 @@ public sealed class WalletTests : IDisposable
     public async Task A_payment_that_spends_the_change_of_other_ids_is_completed_at_any_node(bool areLost)
     {
         _chain.Fund(_key.Address, 50 * Coin);
-        using (var wallet = Open(new ModelNode(_chain), _journal))
+        using (var wallet = Open(new ModelNode(_chain)))
         {
             for (var i = 1ul; i <= 3; i++) await wallet.Send($"refund {i}", new WalletOrder(new Payee(TestBlocks.Bob, i)), TimeSpan.Zero);
         }
@@ -204,50 +228,12 @@ public sealed class WalletTests : IDisposable
         Assert.Equal<ulong>([1, 2, 3], _chain.PaidTo(TestBlocks.Bob).Order());
     }
 
-    [Theory, InlineData(1), InlineData(2)]   // the parent, or the grandparent
-    public async Task A_payment_whose_ancestor_vanishes_while_it_is_signed_is_completed_after_a_crash(int depth)
-    {
-        for (var moment = 0; moment < 12; moment++)
-        {
-            var (chain, journal, calls) = (new ModelChain(), new MemoryJournal(), 0);
-            chain.Fund(_key.Address, 50 * Coin);
-            var node = new ModelNode(chain);
-            using var wallet = Open(node, journal);
-            for (var i = 0; i < depth; i++) await wallet.Send($"{i}", new WalletOrder(new Payee(TestBlocks.Alice, Coin)), TimeSpan.Zero);
-            node.Disturb = () =>
-            {
-                if (calls++ == moment) node.Pool.Clear();
-                if (journal.Read("x", default) is { Result.Count: > 0 }) throw new OperationCanceledException("killed");
-            };
-            await Assert.ThrowsAsync<OperationCanceledException>(() => wallet.Pay("x", new Payee(TestBlocks.Bob, Coin)));
-
-            (node.Disturb, node.Seals) = (null, true);
-            await wallet.Pay("x", new Payee(TestBlocks.Bob, Coin));
-            Assert.Equal([Coin], chain.PaidTo(TestBlocks.Bob));
-        }
-    }
-
-    [Fact]
-    public async Task Pending_change_is_spent_at_a_node_that_never_returns_its_transaction()
-    {
-        var chain = new ModelChain();
-        chain.Fund(_key.Address, 50 * Coin);
-        var node = new ModelNode(chain) { CanRead = false };
-        using var wallet = Open(node, new MemoryJournal());
-        await wallet.Send("first", new WalletOrder(new Payee(TestBlocks.Alice, Coin)), TimeSpan.Zero);
-        node.Disturb = () => node.Seals |= node.Pool.Count == 2;
-
-        await wallet.Pay("second", new Payee(TestBlocks.Bob, Coin));
-
-        Assert.Equal([Coin], chain.PaidTo(TestBlocks.Bob));
-    }
-
     [Fact]
     public async Task Under_random_faults_at_three_nodes_that_know_nothing_of_each_other_everybody_is_paid_exactly_once()
     {
         for (var seed = 0; seed < 40; seed++)
         {
-            var (random, chain, journal) = (new Random(seed), new ModelChain(), new MemoryJournal());
+            var (random, chain) = (new Random(seed), new ModelChain());
             chain.Fund(_key.Address, 5 * Coin, 4 * Coin);
             ModelNode[] nodes = [new(chain), new(chain), new(chain)];
             foreach (var node in nodes) node.Disturb = Disturb;
@@ -259,7 +245,7 @@ public sealed class WalletTests : IDisposable
 
             async Task PayUntilFinal(ulong amount, int attempt)
             {
-                using var wallet = Open(nodes[attempt % nodes.Length], journal);
+                using var wallet = Open(nodes[attempt % nodes.Length]);
                 var failure = await Record.ExceptionAsync(() => wallet.Pay($"order {amount}", new Payee(TestBlocks.Bob, amount)));
                 if (failure is null) return;
                 Assert.True(
@@ -279,7 +265,7 @@ public sealed class WalletTests : IDisposable
         }
     }
 
-    [Theory, InlineData(null, 196ul), InlineData(7ul, 1372ul), InlineData(0ul, 0ul)]
+    [Theory, InlineData(null, 236ul), InlineData(7ul, 1652ul), InlineData(0ul, 0ul)]
     public async Task The_fee_is_that_of_the_network(ulong? rate, ulong fee)
     {
         _chain.FeeRate = rate;
@@ -293,7 +279,7 @@ public sealed class WalletTests : IDisposable
         _chain.FeeRate = 0;
         _chain.Fund(_key.Address, 20 * Coin, 0, 30 * Coin);
         var paid = (await _wallet.Pay("one", new Payee(TestBlocks.Bob, 50 * Coin))).Parts[0].Transaction;
-        Assert.Equal((2, 50 * Coin), (paid.Inputs.Count, Assert.Single(paid.Outputs).Amount));
+        Assert.Equal((2, 50 * Coin), (paid.Inputs.Count, paid.Outputs[^1].Amount));
     }
 
     [Fact]   // a coin of 100 units costs as much as it is worth
@@ -301,8 +287,8 @@ public sealed class WalletTests : IDisposable
     {
         _chain.Fund(_key.Address, Constants.MaxAmount, Constants.MaxAmount, 1000, 100, 0);
         var part = (await _wallet.Pay("all", WalletOrder.All(new Payee(TestBlocks.Bob, 0, "closing")))).Parts[0];
-        Assert.Equal([Constants.MaxAmount, Constants.MaxAmount, 1000 - 556], _chain.PaidTo(TestBlocks.Bob));
-        Assert.Equal((556, 556ul, UInt128.Zero), (part.Transaction.Bytes.Length, part.Fee, part.Change));
+        Assert.Equal([Constants.MaxAmount, Constants.MaxAmount, 1000 - 596], _chain.PaidTo(TestBlocks.Bob));
+        Assert.Equal((596, 596ul, UInt128.Zero), (part.Transaction.Bytes.Length, part.Fee, part.Change));
 
         var refusal = await Assert.ThrowsAsync<PaymentException>(() => _wallet.Pay("rest", WalletOrder.All(new Payee(TestBlocks.Bob, 0))));
         Assert.Equal("all spendable outputs hold 0.00000100 coins, and the fee leaves nothing", refusal.Message);
@@ -345,22 +331,22 @@ public sealed class WalletTests : IDisposable
     {
         _chain.Fund(_key.Address, 50 * Coin);
         var time = new SkippingTime();
-        using var wallet = new BloomWallet(_node, _key, _journal) { Time = time };
+        using var wallet = new BloomWallet(_node, _key) { Time = time };
         _node.Seals = false;
         _node.Wait = () => _node.Seals = true;
         Assert.True((await wallet.Pay("told", new Payee(TestBlocks.Bob, Coin))).IsFinal);
-        Assert.Equal(TimeSpan.FromSeconds(9), time.GetElapsedTime(0));   // only the pauses between the attempts to get a receipt
+        Assert.Equal(TimeSpan.Zero, time.GetElapsedTime(0));
     }
 
-    [Theory, InlineData(false, 1), InlineData(true, 2)]
-    public async Task A_node_that_does_not_wait_or_wrongly_says_final_is_polled_with_pauses(bool saysFinal, int expectedWaits)
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_node_that_does_not_wait_or_wrongly_says_final_is_polled_with_pauses(bool saysFinal)
     {
         _chain.Fund(_key.Address, 50 * Coin);
-        var (waits, calls) = (0, 0);
-        _node.Wait = () => ++waits > 0 && saysFinal;
-        _node.Disturb = () => _node.Seals = ++calls > 30;
+        var waits = 0;
+        _node.Seals = false;
+        _node.Wait = () => (_node.Seals = ++waits > 10) || saysFinal;
         Assert.True((await _wallet.Pay("polled", new Payee(TestBlocks.Bob, Coin))).IsFinal);
-        Assert.Equal(expectedWaits, waits);
+        Assert.InRange(_wallet.Time.GetElapsedTime(0).TotalMilliseconds, 9 * 20, 1000);
     }
 
     [Fact]
@@ -376,32 +362,12 @@ public sealed class WalletTests : IDisposable
         Assert.Equal(3, waits);
     }
 
-    [Fact]
-    public async Task The_warning_of_a_journal_is_said_once()
-    {
-        _chain.Fund(_key.Address, 50 * Coin);
-        var notes = new List<string>();
-        using var wallet = new BloomWallet(_node, _key, new SlowJournal(_journal)) { Time = new SkippingTime(), OnNote = notes.Add };
-        foreach (var id in (string[])["a", "b"]) await wallet.Pay(id, new Payee(TestBlocks.Bob, Coin));
-        Assert.Single(notes, "it is slow");
-    }
-
-    private BloomWallet Open(ModelNode node, IPaymentJournal journal) => new(node, _key, journal) { Time = new SkippingTime() };
+    private BloomWallet Open(ModelNode node, PrivateKey? key = null) => new(node, key ?? _key) { Time = new SkippingTime() };
 
     /// <summary>Spends the key's first coin in a final block.</summary>
     private async Task PayRival()
     {
-        using var wallet = Open(_node, new MemoryJournal());
+        using var wallet = Open(_node);
         await wallet.Pay("rival", new Payee(TestBlocks.Alice, Coin));
-    }
-
-    private sealed class SlowJournal(IPaymentJournal inner) : IPaymentJournal
-    {
-        public string Warning => "it is slow";
-
-        public Task<IReadOnlyList<string>> Read(string id, CancellationToken cancellation) => inner.Read(id, cancellation);
-
-        public Task<bool> TryAppend(string id, int number, string entry, CancellationToken cancellation) =>
-            inner.TryAppend(id, number, entry, cancellation);
     }
 }

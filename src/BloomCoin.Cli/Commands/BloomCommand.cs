@@ -17,7 +17,7 @@ public static class BloomCommand
         Queries and controls a BloomCoin node.
 
         Query:    status, tip, blocks, block, header, tx, mempool, phases, addresses
-        Wallet:   keygen, address, balance, history, pay, request, send, receipt, verify
+        Wallet:   keygen, address, balance, history, pay, order, cancel, request, send, receipt, verify
         Monitor:  watch, top, events
         Peers:    peers, peer, connect, disconnect, scores, bans, ban, unban
         Blocks:   import, export, backup
@@ -66,6 +66,8 @@ public static class BloomCommand
             BalanceCommand.Create(context, node),
             HistoryCommand.Create(context, node),
             PayCommand.Create(context, node),
+            OrderCommands.CreateOrder(context, node),
+            OrderCommands.CreateCancel(context, node),
             RequestCommand.Create(context, node),
             SendCommand.Create(context, node),
             ReceiptCommand.Create(context, node),

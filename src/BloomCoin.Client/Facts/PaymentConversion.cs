@@ -22,6 +22,7 @@ internal static class PaymentConversion
             news.Height)
         {
             Payer = news.Payer?.ToString(),
+            Time = news.Time is { } time ? UtcTime.Format(time) : null,
         };
     }
 }

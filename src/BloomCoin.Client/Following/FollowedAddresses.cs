@@ -115,11 +115,12 @@ internal sealed class FollowedAddresses
     }
 
     /// <summary>Replaces the blocks after a fork in one step, and returns the txids of the payments in the undone ones.</summary>
-    public HashSet<Hash256> ContinueAt(NamedBlock fork, IReadOnlyList<(Hash256 Hash, ResolvedTransaction[] Transactions)> blocks)
+    public HashSet<Hash256> ContinueAt(NamedBlock fork, IReadOnlyList<(Hash256 Hash, uint Time, ResolvedTransaction[] Transactions)> blocks)
     {
         using var locked = _lock.EnterScope();
         var undone = fork == Tip ? [] : UndoAfter(fork);
-        foreach (var (hash, transactions) in blocks) AddBlock(new NamedBlock(Tip.Height + 1, hash), transactions);
+        foreach (var (hash, time, transactions) in blocks)
+            AddBlock(new NamedBlock(Tip.Height + 1, hash), DateTimeOffset.FromUnixTimeSeconds(time), transactions);
         return undone;
     }
 
@@ -188,7 +189,7 @@ internal sealed class FollowedAddresses
     }
 
     /// <summary>Adds the child of the tip.</summary>
-    private void AddBlock(NamedBlock block, ResolvedTransaction[] transactions)
+    private void AddBlock(NamedBlock block, DateTimeOffset time, ResolvedTransaction[] transactions)
     {
         _undone.Remove(block);
         Dictionary<Followed, List<PaymentNews>> concerned = [];
@@ -197,7 +198,8 @@ internal sealed class FollowedAddresses
             foreach (var (address, followed) in FindFollowed(transaction.Payees.Concat(transaction.Payers), transaction))
             {
                 if (!concerned.TryGetValue(followed, out var payments)) concerned[followed] = payments = [];
-                if (position > 0) payments.AddRange(transaction.PaymentsTo(address, block.Height));
+                if (position > 0)
+                    payments.AddRange(transaction.PaymentsTo(address, block.Height).Select(one => one with { Time = time }));
                 followed.Newest = new TransactionPlace(block.Height, position);
                 RemovePending(followed, transaction.Id);
             }

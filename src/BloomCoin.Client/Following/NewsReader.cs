@@ -97,7 +97,7 @@ internal sealed class NewsReader(IBloomClient node, FollowedAddresses followed, 
     /// <summary>Reads the blocks that lead to the present tip. An event's tip may have been replaced since.</summary>
     private async Task FollowTip(CancellationToken end)
     {
-        var (tip, blocks, inputs) = (await ReadTip(end), new List<(Hash256, ResolvedTransaction[])>(), 0);
+        var (tip, blocks, inputs) = (await ReadTip(end), new List<(Hash256, uint, ResolvedTransaction[])>(), 0);
         var fork = tip;
         while (!followed.CanContinueAt(fork))
         {
@@ -110,7 +110,7 @@ internal sealed class NewsReader(IBloomClient node, FollowedAddresses followed, 
                 return;
             }
 
-            blocks.Insert(0, (fork.Hash, await SpentOutputs.Resolve(node, block.Transactions, end)));
+            blocks.Insert(0, (fork.Hash, block.Header.Timestamp, await SpentOutputs.Resolve(node, block.Transactions, end)));
             fork = new NamedBlock(fork.Height - 1, block.Header.PrevHash);
         }
 

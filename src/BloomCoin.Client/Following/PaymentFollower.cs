@@ -297,7 +297,13 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
         if (lost.Count > 0) yield return Report(AsUndone(lost[^1]));
 
         PaymentNews AsUndone(PaymentNews payment) =>
-            payment with { State = PaymentState.Undone, Height = null, Payer = _unsettled.GetValueOrDefault(payment.Output)?.Payer };
+            payment with
+            {
+                State = PaymentState.Undone,
+                Height = null,
+                Time = null,
+                Payer = _unsettled.GetValueOrDefault(payment.Output)?.Payer,
+            };
     }
 
     /// <summary>
@@ -316,7 +322,7 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
             doubtful.Select(one => one.Output.TxId).Concat(paying.Except(_read)), cancellation);
         doubtful.RemoveAll(one => confirmed.Contains(one.Output.TxId) || waiting.Contains(one.Output.TxId));
         foreach (var payment in await SelectDecided(doubtful, cancellation))
-            yield return Report(payment with { State = PaymentState.Undone, Height = null });
+            yield return Report(payment with { State = PaymentState.Undone, Height = null, Time = null });
 
         foreach (var txids in paying.Except(_read).Except(confirmed).ToArray().Chunk(PaymentHistory.AtOnce))
         {

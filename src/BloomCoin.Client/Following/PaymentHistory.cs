@@ -36,7 +36,12 @@ internal static class PaymentHistory
                     }
 
                     payments.AddRange(ResolvedTransaction.PaymentsAmong(row.Txid, [.. outputs[row.Txid]], address, state)
-                        .Select(payment => payment with { Height = row.Place.Height, Payer = row.HasOthers ? null : row.Other }));
+                        .Select(payment => payment with
+                        {
+                            Height = row.Place.Height,
+                            Payer = row.HasOthers ? null : row.Other,
+                            Time = DateTimeOffset.FromUnixTimeSeconds(row.Timestamp),
+                        }));
                 }
 
                 yield return [];

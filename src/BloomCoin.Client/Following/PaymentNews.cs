@@ -14,6 +14,9 @@ public sealed record PaymentNews(
 {
     /// <summary>The address that paid; null if several addresses paid together. An undone payment may lack it.</summary>
     public Hash256? Payer { get; init; }
+
+    /// <summary>The time of its block; null if it is in none.</summary>
+    public DateTimeOffset? Time { get; init; }
 }
 
 /// <summary>The states of a payment.</summary>

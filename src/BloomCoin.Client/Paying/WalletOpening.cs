@@ -14,17 +14,18 @@ namespace BloomCoin.Client;
 /// <summary>Lets a <see cref="BloomWallet"/> pay through the Orleans client.</summary>
 public static class WalletOpening
 {
-    /// <summary>
-    /// Returns a wallet that pays each order exactly once. It can continue a journal that was begun over HTTP, and the other way round.
-    /// </summary>
+    /// <summary>Returns a wallet that pays each order exactly once.</summary>
     /// <param name="node">The node.</param>
     /// <param name="key">The key that pays.</param>
-    /// <param name="journal">Where the signed transactions are stored.</param>
+    /// <param name="onNote">Receives the lines of <see cref="BloomWallet.OnNote"/>.</param>
+    public static BloomWallet OpenWallet(this IBloomClient node, PrivateKey key, Action<string>? onNote = null) =>
+        new(new OrleansWalletNode(node), key) { OnNote = onNote };
+
+    /// <summary>Returns a wallet that also knows the ids in a journal, which were paid without marks.</summary>
     public static BloomWallet OpenWallet(this IBloomClient node, PrivateKey key, IPaymentJournal journal) =>
         new(new OrleansWalletNode(node), key, journal);
 
     /// <inheritdoc cref="OpenWallet(IBloomClient, PrivateKey, IPaymentJournal)"/>
-    /// <param name="onNote">Receives the lines of <see cref="BloomWallet.OnNote"/>.</param>
     public static BloomWallet OpenWallet(this IBloomClient node, PrivateKey key, IPaymentJournal journal, Action<string> onNote) =>
         new(new OrleansWalletNode(node), key, journal) { OnNote = onNote };
 }
@@ -40,11 +41,14 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
         return (identity.Network, identity.Genesis.ToString());
     }
 
-    public async Task<AvailableFacts> GetAvailable(Hash256 address, CancellationToken cancellation)
+    public async Task<NodeAnswer<IReadOnlyList<ClaimFacts>>> FindClaims(Hash256 payer, UInt128[] names, CancellationToken cancellation) =>
+        new([.. (await Translate(node.Ledger.FindClaims(payer, names, cancellation))).Select(ClaimFacts.Of)]);
+
+    public async Task<NodeAnswer<AvailableFacts>> GetFunds(Hash256 payer, UInt128[] names, CancellationToken cancellation)
     {
-        var funds = AvailableFacts.Of(address.ToString(), await Translate(node.Ledger.GetAvailable(address, cancellation)));
+        var funds = AvailableFacts.Of(payer.ToString(), await Translate(node.Ledger.GetOrderFunds(payer, names, cancellation)));
         if (funds.Available == 0) await ThrowIfBehind(cancellation);
-        return funds;
+        return new(funds);
     }
 
     /// <remarks>An empty batch needs the same right as a payment, and changes nothing.</remarks>
@@ -54,29 +58,26 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
         _mayPay = true;
     }
 
-    public async Task Submit(Transaction transaction, CancellationToken cancellation)
+    public async Task<NodeAnswer<Hash256>> Submit(Transaction transaction, CancellationToken cancellation)
     {
         var (verdict, rival) = await WithRightToPay(node.SubmitOne(transaction.Bytes, cancellation));
-        if (verdict.IsHeld()) return;
+        if (verdict.IsHeld()) return new(transaction.Id);
         if (verdict.Outcome == SubmitOutcome.Invalid) await ThrowIfBehind(cancellation);
         throw new NodeException($"the transaction was rejected: {verdict.Explain()}")
         {
             Status = HttpStatusCode.UnprocessableEntity,
             Outcome = verdict.Outcome.ToString(),
             Rule = verdict.Rule,
-            Rival = rival,
+            Rival = rival is not null && await SpendsInputOf(transaction, rival, cancellation) ? rival : null,
             Cause = verdict.HasMissingInput() ? RefusalCause.MissingInput : null,
         };
     }
 
-    public async Task<TransactionStatus?> Find(Hash256 txid, CancellationToken cancellation)
-    {
-        if (await ReadPending(txid, cancellation) is not null)
-            return new TransactionStatus(null, (await Translate(node.Mempool.FindContested([txid], cancellation)))[0], Fee: null);
-        return await Translate(node.Chain.FindTransaction(txid, cancellation)) is { } found
-            ? new TransactionStatus(BlockPlaceFacts.Of(found.Height, found.Header, found.Confirmations), IsContested: false, Fee: null)
+    public async Task<KnownTransaction?> Find(Hash256 txid, CancellationToken cancellation) =>
+        await ReadPending(txid, cancellation) is not null ? new(Block: null)
+        : await Translate(node.Chain.FindTransaction(txid, cancellation)) is { } found
+            ? new(BlockPlaceFacts.Of(found.Height, found.Header, found.Confirmations))
             : null;
-    }
 
     public Task<bool> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation) =>
         Translate(FinalityWait.Of(node, TimeProvider.System).Wait(txid, longest, cancellation));
@@ -108,9 +109,6 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
 
     public async Task<string?> FindTrouble(CancellationToken cancellation) =>
         (await Translate(node.Sync.GetStatus(cancellation))).WhyNotCurrent();
-
-    public async Task<bool> HasPaid(Hash256 address, CancellationToken cancellation) =>
-        (await Translate(node.Ledger.GetHistory(address, before: null, count: 1000, cancellation))).Transactions.Any(row => row.Sent > 0);
 
     public async IAsyncEnumerable<PaymentEventFacts> Follow(
         Hash256 address, string? after, [EnumeratorCancellation] CancellationToken cancellation)
@@ -153,6 +151,13 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
             throw new NodeException(refusal.Message, refusal) { Status = HttpStatusCode.Forbidden };
         }
     }
+
+    /// <summary>With the gateways of several nodes, one node may have named the height of a rival, and another its block there.</summary>
+    private async Task<bool> SpendsInputOf(Transaction refused, BlockPlaceFacts rival, CancellationToken cancellation) =>
+        await Translate(node.Chain.FindBlock(Hash256.Parse(rival.Hash), cancellation)) is { } found
+        && Block.TryParse(found.Bytes, out var block, out _)
+        && block.Transactions.Where(one => one.Id != refused.Id).SelectMany(one => one.Inputs, (_, input) => input.Spends)
+            .Intersect(refused.Inputs.Select(input => input.Spends)).Any();
 
     private async Task<NetworkDefinition?> FindDefinition(CancellationToken cancellation)
     {

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using BloomCoin.Chain;
 using BloomCoin.Keys;
 
@@ -12,8 +13,8 @@ internal sealed class Funds(AvailableFacts available, PrivateKey key, WalletOrde
     /// </summary>
     private const int SmallJoin = Payment.MaxInputs / 9;
 
-    /// <summary>The bytes of a payment with one coin and change.</summary>
-    private const int UsualLength = Transaction.FixedLength + TransactionInput.Length + (2 * TransactionOutput.Length);
+    /// <summary>The bytes of a payment with one coin, its mark and change.</summary>
+    private const int UsualLength = Transaction.FixedLength + TransactionInput.Length + (3 * TransactionOutput.Length);
 
     /// <summary>
     /// The longest block time for small joins. A payment can depend on only 25 pending joins, so it must wait for their block within the
@@ -30,73 +31,87 @@ internal sealed class Funds(AvailableFacts available, PrivateKey key, WalletOrde
     /// <summary>A fixed fee would be due for each of the many small joins.</summary>
     private bool JoinsInParallel => blockTime <= QuickBlocks && _fee.For(0) == 0;
 
-    public static async Task<Funds> Of(
-        AvailableFacts available, IWalletNode node, PrivateKey key, WalletOrder order, CancellationToken cancellation)
+    /// <summary>The coin that a marked payment must spend while the network lacks the rule of claims; otherwise null.</summary>
+    public SpendableCoin? Oldest { get; } = available.MustSpend is { } coin ? Convert(coin) : null;
+
+    public static async Task<Funds> Of(AvailableFacts available, Payer payer, WalletOrder order, CancellationToken cancellation)
     {
-        if (available is { Available: 0, Immature: 0, Waiting: 0 })
-            return new Funds(available, key, order, blockTime: null) { EmptyOn = (await node.GetNetwork(cancellation)).Name };
-        var funds = new Funds(available, key, order, blockTime: null);
-        return funds.MayNeedUnlisted(funds._purse) ? new Funds(available, key, order, await node.FindBlockTime(cancellation)) : funds;
+        var isEmpty = available is { Available: 0, Immature: 0, Waiting: 0 };
+        var funds = new Funds(available, payer.Key, order, blockTime: null) { EmptyOn = isEmpty ? payer.Network?.Item1 : null };
+        return funds.MayNeedUnlisted(funds._purse)
+            ? new Funds(available, payer.Key, order, await payer.Node.FindBlockTime(cancellation))
+            : funds;
     }
 
-    /// <summary>Returns the pending transactions whose outputs a transaction spends.</summary>
-    public IEnumerable<Hash256> PendingParentsOf(Transaction transaction) => _purse.Largest.Where(coin => coin.IsPending)
-        .Select(coin => coin.Output).Intersect(transaction.Inputs.Select(input => input.Spends)).Select(output => output.TxId).Distinct();
+    /// <summary>Asks a node for the funds, including the coins that other calls have taken.</summary>
+    public static async Task<Funds> Read(Payer payer, UInt128 name, WalletOrder order, CancellationToken cancellation) =>
+        await Of((await payer.Node.GetFunds(payer.Key.Address, [name], cancellation)).Value, payer, order, cancellation);
 
-    /// <summary>Returns a transaction that pays the first of some payees, or the joins that come before it; none if refused.</summary>
-    /// <param name="payees">The payees.</param>
+    /// <summary>Returns why one of the payees cannot be paid, whatever the balance; null if all can.</summary>
+    public static string? Check(IEnumerable<OrderPart> parts, WalletOrder order)
+    {
+        foreach (var payee in parts.SelectMany(part => part.Payees))
+        {
+            if (!PaymentRequest.TryParse($"{payee.Address}", out _, out var fault)) return $"{payee.Address} {fault}";
+            if (!order.PaysAll && Payment.CheckAmount(payee.Amount) is { } wrong) return wrong.Reason;
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns the transaction that pays a part, or the joins that come before it; none if refused.</summary>
+    /// <param name="part">The part.</param>
     /// <param name="hasPendingJoins">Whether joins of this call wait for a block. Their outputs count as joined already.</param>
     /// <param name="refusal">Why there is no transaction.</param>
-    public List<FundsStep> Next(IReadOnlyList<Payee> payees, bool hasPendingJoins, out FundsRefusal? refusal)
+    public List<FundsStep> Next(OrderPart part, bool hasPendingJoins, out FundsRefusal? refusal)
     {
-        var steps = Next(_purse, payees, out refusal);
-        if (steps is [{ Payees: > 0 } payment]) return (refusal = Check(payees.Take(payment.Payees))) is null ? steps : [];
+        var steps = Next(_purse, part, Oldest, out refusal);
+        if (steps is [{ Part: not null }]) return steps;
         if (!hasPendingJoins || available.Waiting == 0 || !JoinsInParallel || refusal is { IsTemporary: false }) return steps;
 
-        steps = HasUnlisted(_purse) && (order.PaysAll || Listed(_purse) + available.Waiting < payees[0].Amount) ? SmallJoins(_purse) : [];
+        steps = HasUnlisted(_purse) && (order.PaysAll || Listed(_purse) + available.Waiting < Sum(part.Payees)) ? SmallJoins(_purse) : [];
         refusal = steps.Count > 0 ? null : new("the joined coins wait for a block", IsTemporary: true);
         return steps;
     }
 
-    /// <summary>
-    /// Returns a transaction that spends the coins of one whose fee is too low, and more if the fee needs them. Returns null if the order
-    /// allows no higher fee, or if the coins are not there.
-    /// </summary>
-    public Payment? RaiseFee(Transaction refused, IReadOnlyList<Payee> payees)
-    {
-        var coins = new Purse(_purse.Largest.IntersectBy(refused.Inputs.Select(input => input.Spends), coin => coin.Output)).For(key);
-        var paid = refused.Outputs.Aggregate((UInt128)0, (sum, output) => sum + output.Amount);
-        if (coins.Count < refused.Inputs.Count || coins.Total >= paid + _fee.For(refused.Bytes.Length)) return null;
-        if (order.PaysAll) return Payment.TryPayAll(coins, payees[0], _fee, out var all, out _) ? all : null;
-        var same = Payee.Order(payees, _fee, key.Address) with { Spends = [.. coins.Largest] };
-        return Payment.TryBuild(_purse, same, out var payment, out _) ? payment : null;
-    }
-
-    /// <summary>Returns all transactions that pay some payees, as far as the coins suffice.</summary>
-    public List<FundsStep> Plan(IReadOnlyList<Payee> payees, out FundsRefusal? refusal)
+    /// <summary>Returns all transactions that pay some parts, as far as the coins suffice.</summary>
+    public List<FundsStep> Plan(IReadOnlyList<OrderPart> parts, out FundsRefusal? refusal)
     {
         var (steps, purse) = (new List<FundsStep>(), _purse);
-        refusal = Check(payees);
-        for (var paid = 0; refusal is null && paid < payees.Count;)
+        refusal = null;
+        for (var paid = 0; refusal is null && paid < parts.Count;)
         {
-            foreach (var step in Next(purse, [.. payees.Skip(paid)], out refusal))
+            foreach (var step in Next(purse, parts[paid], steps.Count == 0 ? Oldest : null, out refusal))
             {
                 steps.Add(step);
-                (paid, purse) = (paid + step.Payees, purse.After(step.Payment));
+                (paid, purse) = (step.Part is null ? paid : paid + 1, purse.After(step.Payment));
             }
 
-            // Blocks confirm small joins while the next ones are made.
-            if (JoinsInParallel) purse = new Purse(purse.Largest.Select(coin => coin with { IsPending = false }), purse.Total).For(key);
+            // Blocks confirm small joins while the next ones are made, and the first part before the others.
+            if (JoinsInParallel || (paid == 1 && steps[^1].Part is not null))
+                purse = new Purse(purse.Largest.Select(coin => coin with { IsPending = false }), purse.Total).For(key);
         }
 
         // The refusal of a later transaction would name what is left of the coins, and would know nothing of the payees before it.
         if (refusal is not null && steps.Count > 0 && !order.PaysAll)
         {
+            List<Payee> payees = [.. parts.SelectMany(part => part.Payees)];
             var (held, needed) = (Amount.Format(_purse.Total), Amount.Format(Sum(payees)));
             refusal = Insufficient($"all spendable outputs hold {held} coins, which is not enough for {needed} and the fees", payees);
         }
 
         return steps;
+    }
+
+    /// <summary>Returns the one transaction that pays the whole order, without a mark.</summary>
+    /// <exception cref="PaymentException">There is no such transaction.</exception>
+    public Payment PayUnmarked()
+    {
+        if (Check([new(default, 0, order.Payees)], order) is { } fault) throw new PaymentException(fault);
+        if (TryPay(_purse, order.Payees, mark: null, oldest: null, out var payment, out var reason)) return payment;
+        throw new PaymentException(reason.Fault == PaymentFault.InsufficientFunds
+            ? Insufficient(reason.Reason, order.Payees).Reason
+            : "one transaction cannot pay this: it needs too many coins, or has too many payees");
     }
 
     /// <summary>Returns why nodes would refuse the fee of a transaction; null if the fee is high enough.</summary>
@@ -111,9 +126,11 @@ internal sealed class Funds(AvailableFacts available, PrivateKey key, WalletOrde
             : null;
     }
 
-    public PayoutEstimate Estimate(IReadOnlyList<Payee> payees)
+    public PayoutEstimate Estimate(IReadOnlyList<OrderPart> parts)
     {
-        var steps = Plan(payees, out var refusal);
+        var refusal = Check(parts, order) is { } fault ? new FundsRefusal(fault, IsTemporary: false) : null;
+        var steps = refusal is null ? Plan(parts, out refusal) : [];
+        List<Payee> payees = [.. parts.SelectMany(part => part.Payees)];
         var usual = PaymentFee.PerByte(Math.Max(available.FeeRate ?? 0, Payment.DefaultFeeRate));
         return refusal is not null
             ? new(payees, order.PaysAll ? 0 : Sum(payees), _fee.For(UsualLength), usual.For(UsualLength), refusal.Reason)
@@ -136,48 +153,36 @@ internal sealed class Funds(AvailableFacts available, PrivateKey key, WalletOrde
     /// <summary>Returns whether small joins are worth their fees. The listed coins alone need at most four full joins.</summary>
     private bool MayNeedUnlisted(Purse purse) => HasUnlisted(purse) && (order.PaysAll || Listed(purse) < 2 * Sum(order.Payees));
 
-    /// <summary>Returns why one of the payees cannot be paid, whatever the balance; null if all can.</summary>
-    private FundsRefusal? Check(IEnumerable<Payee> payees)
-    {
-        foreach (var payee in payees)
-        {
-            if (!PaymentRequest.TryParse($"{payee.Address}", out _, out var fault))
-                return new($"{payee.Address} {fault}", IsTemporary: false);
-            if (!order.PaysAll && Payment.CheckAmount(payee.Amount) is { } wrong) return new(wrong.Reason, IsTemporary: false);
-        }
-
-        return null;
-    }
-
     /// <summary>Joins the confirmed coins in transactions that do not depend on each other.</summary>
     private List<FundsStep> SmallJoins(Purse purse) =>
     [
         .. purse.Largest.Where(coin => !coin.IsPending).Chunk(SmallJoin).Select(coins => new Purse(coins).For(key))
-            .Select(coins => Payment.TryJoin(coins, key.Address, _fee, out var join) ? new FundsStep(join, Payees: 0) : null)
+            .Select(coins => Payment.TryJoin(coins, key.Address, _fee, out var join) ? new FundsStep(join, Part: null) : null)
             .OfType<FundsStep>(),
     ];
 
-    private List<FundsStep> Next(Purse purse, IReadOnlyList<Payee> payees, out FundsRefusal? refusal)
+    private bool TryPay(
+        Purse purse, IReadOnlyList<Payee> payees, Mark? mark, SpendableCoin? oldest, [NotNullWhen(true)] out Payment? payment,
+        [NotNullWhen(false)] out PaymentRefusal? refusal)
     {
-        refusal = order.PaysAll && available.Waiting > 0 ? Insufficient("not all coins can be spent now", payees) : null;
-        if (refusal is not null) return [];
+        var wanted = Payee.Order(payees, _fee, key.Address) with { Mark = mark, Spends = oldest is { } coin ? [coin] : [] };
+        if (!order.PaysAll) return Payment.TryBuild(purse, wanted, out payment, out refusal);
+        (payment, refusal) = (null, new(PaymentFault.InsufficientFunds, "not all coins can be spent now"));
+        return available.Waiting == 0 && Payment.TryPayAll(purse, wanted, out payment, out refusal);
+    }
 
-        var count = 1;
-        if (order.PaysAll
-            ? Payment.TryPayAll(purse, payees[0], _fee, out var payment, out var reason)
-            : Payee.TryPay(purse, payees, _fee, key.Address, out payment, out count, out reason))
-        {
-            return [new(payment, count)];
-        }
-
+    private List<FundsStep> Next(Purse purse, OrderPart part, SpendableCoin? oldest, out FundsRefusal? refusal)
+    {
+        refusal = null;
+        if (TryPay(purse, part.Payees, part.Mark, oldest, out var payment, out var reason)) return [new(payment, part)];
         if (reason.Fault == PaymentFault.TooManyInputs)
         {
             if (JoinsInParallel && MayNeedUnlisted(purse) && SmallJoins(purse) is [_, ..] joins) return joins;
-            if (Payment.TryJoin(purse, key.Address, _fee, out var join)) return [new(join, Payees: 0)];
+            if (Payment.TryJoin(purse, key.Address, _fee, out var join)) return [new(join, Part: null)];
         }
 
         refusal = reason.Fault == PaymentFault.InsufficientFunds
-            ? Insufficient(reason.Reason, payees)
+            ? Insufficient(reason.Reason, part.Payees)
             : new(reason.Reason, IsTemporary: false);
         return [];
     }
@@ -202,12 +207,12 @@ internal sealed class Funds(AvailableFacts available, PrivateKey key, WalletOrde
 
 /// <summary>An unsigned transaction on the way to paying an order.</summary>
 /// <param name="Payment">The transaction.</param>
-/// <param name="Payees">The number of payees that it pays; 0 if it joins small coins into one.</param>
-internal sealed record FundsStep(Payment Payment, int Payees)
+/// <param name="Part">The part that it pays; null if it joins small coins into one.</param>
+internal sealed record FundsStep(Payment Payment, OrderPart? Part)
 {
     public int Length => Payment.Transaction.Bytes.Length;
 
-    public UInt128 Amount => Payees == 0 ? 0 : Payment.Inputs - Payment.Fee - Payment.Change;
+    public UInt128 Amount => Part is null ? 0 : Payment.Inputs - Payment.Fee - Payment.Change;
 }
 
 /// <summary>Why payees cannot be paid now.</summary>

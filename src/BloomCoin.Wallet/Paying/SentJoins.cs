@@ -4,7 +4,7 @@ using BloomCoin.Keys;
 namespace BloomCoin.Wallet.Paying;
 
 /// <summary>The transactions with which a call has joined small coins.</summary>
-/// <remarks>A join pays nobody, so it may be lost or repeated. A payment that spends a pending join stores the join as a parent.</remarks>
+/// <remarks>A join pays nobody, so it may be lost or repeated.</remarks>
 internal sealed class SentJoins(IWalletNode node)
 {
     /// <summary>The most joins that wait for a block: those of two blocks. More would only delay the payments of others.</summary>
@@ -21,9 +21,12 @@ internal sealed class SentJoins(IWalletNode node)
 
     public void Add(Payment join)
     {
-        _txids.Add(join.Transaction.Id);
-        _coins += join.Transaction.Inputs.Count;
-        Fee += join.Fee;
+        lock (_txids)
+        {
+            _txids.Add(join.Transaction.Id);
+            _coins += join.Transaction.Inputs.Count;
+            Fee += join.Fee;
+        }
     }
 
     public Task<bool> IsAnyPending(CancellationToken cancellation) => IsPending(1, cancellation);

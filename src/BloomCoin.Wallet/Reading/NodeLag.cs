@@ -16,14 +16,17 @@ internal sealed class NodeLag
     /// <summary>The reason in the last answer that had one, although a later answer may be from a node that is current.</summary>
     public string? AnyReason { get; private set; }
 
+    /// <summary>Returns why an answer may be out of date; null if its node is current.</summary>
+    public static string? ReasonOf(HttpResponseMessage answer) => !answer.Headers.TryGetValues(Header, out var blocks) ? null
+        : answer.Headers.TryGetValues("Bloom-Behind-Reason", out var reasons) ? reasons.First()
+        : $"the node is at least {blocks.First()} blocks behind";
+
     public void Read(HttpResponseMessage answer)
     {
         var isBehind = answer.Headers.TryGetValues(Header, out var values);
         if (!isBehind && !answer.IsSuccessStatusCode && answer.StatusCode != HttpStatusCode.NotFound) return;   // it may be from a proxy
         Blocks = int.TryParse(values?.First(), CultureInfo.InvariantCulture, out var blocks) ? blocks : 0;
-        Reason = !isBehind ? null
-            : answer.Headers.TryGetValues("Bloom-Behind-Reason", out var reasons) ? reasons.First()
-            : FormattableString.Invariant($"the node is at least {blocks} blocks behind");
+        Reason = ReasonOf(answer);
         AnyReason = Reason ?? AnyReason;
     }
 }

@@ -21,19 +21,20 @@ internal static class OneKeyLoad
             .GetType(typeof(OneKeyLoad).FullName!)!.GetMethod(nameof(Measure))!.CreateDelegate<Run>();
 
     /// <inheritdoc cref="Run"/>
-    /// <remarks>Each program is a wallet with its own connections. The programs share only the key, and the file of the journal.</remarks>
+    /// <remarks>Each program is a wallet with its own connections. The programs share only the key.</remarks>
     public static async Task<double> Measure(Uri node, string token, string keyFile, int orders, int programs)
     {
         using var key = KeyFile.Read(keyFile).Key!;
         using var supplier = PrivateKey.Generate();
         var (journal, watch) = ($"{keyFile}.{Guid.NewGuid():N}.journal", Stopwatch.StartNew());
+        var needsJournal = typeof(BloomWallet).GetMethod(nameof(BloomWallet.Cancel)) is null;   // a baseline that signs without marks
         await Task.WhenAll(Enumerable.Range(0, programs).Select(Pay));
         return orders / watch.Elapsed.TotalSeconds;
 
         async Task Pay(int program)
         {
             using var api = new NodeApi(node, token, TimeProvider.System);
-            using var wallet = new BloomWallet(api, key, new FileJournal(journal));
+            using var wallet = new BloomWallet(api, key, needsJournal ? new FileJournal(journal) : null);
             var share = Enumerable.Range(0, orders).Where(number => number % programs == program);
             var options = new ParallelOptions { MaxDegreeOfParallelism = AtOnce / programs };
             await Parallel.ForEachAsync(share, options, async (number, cancellation) =>

@@ -32,7 +32,7 @@ internal static class WalletBenchmark
             ? OneKeyLoad.WithLibrariesIn(Path.GetDirectoryName(Path.GetFullPath(program))!)
             : null;
         using var api = new NodeApi(node, Deployment.Token, TimeProvider.System);
-        using var funding = new BloomWallet(api, network.Payers.Treasury, new MemoryJournal());
+        using var funding = new BloomWallet(api, network.Payers.Treasury);
         var orders = Sizes.Limit(400, 2);
         await Compare(programs: 1, coins: 200, Sizes.Limit(2 * OneKeyLoad.AtOnce, 1));   // compiles the node and both wallets
         Console.WriteLine($"| programs | coins | orders a second, of {orders} with {OneKeyLoad.AtOnce} at a time | baseline | ratio |");
@@ -79,9 +79,9 @@ internal static class WalletBenchmark
         async Task<double> Time(int coins, List<WalletOrder> orders)
         {
             using var key = PrivateKey.Generate();
-            using var funding = node.OpenWallet(treasury, new MemoryJournal());
-            await funding.Pay("coins", new WalletOrder(Enumerable.Repeat(new Payee(key.Address, Coin), coins)));
-            using var wallet = node.OpenWallet(key, new MemoryJournal());
+            using var funding = node.OpenWallet(treasury);
+            await funding.Pay($"{key.Address}", new WalletOrder(Enumerable.Repeat(new Payee(key.Address, Coin), coins)));
+            using var wallet = node.OpenWallet(key);
             var watch = Stopwatch.StartNew();
             await Task.WhenAll(orders.Select((order, number) => wallet.Pay($"{number}", order)));
             return watch.Elapsed.TotalSeconds;

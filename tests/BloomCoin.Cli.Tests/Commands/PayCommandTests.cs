@@ -26,6 +26,11 @@ public sealed class PayCommandTests : IDisposable
 
     private string KeyPath => _app.PathOf("my.key");
 
+    /// <summary>The id that the first command has drawn.</summary>
+    private string Id => _app.Error.Split(Environment.NewLine)[0].Split(' ')[^1];
+
+    private string Repeat => $"repeat the command with --id {Id}, which pays nobody twice";
+
     public void Dispose()
     {
         _key.Dispose();
@@ -58,7 +63,7 @@ public sealed class PayCommandTests : IDisposable
         Assert.Equal(0, await Pay("1.5"));
         var sent = Assert.Single(_node.Waiting);
         Assert.Equal(coin, Assert.Single(sent.Inputs).Spends);
-        Assert.Equal([new(150_000_000, TestBlocks.Bob), new(349_999_804, _key.Address)], sent.Outputs);
+        Assert.Equal([new(150_000_000, TestBlocks.Bob), new(349_999_764, _key.Address)], sent.Outputs.Skip(1));
         Assert.True(SignatureCheck.Verifies(new SignatureClaim(sent, 0, _key.Address)));
         Assert.Equal(
             $"""
@@ -67,10 +72,10 @@ public sealed class PayCommandTests : IDisposable
             from             {_key.Address}
             to               {TestBlocks.Bob}
             amount           1.50000000 BLOOM
-            fee              0.00000196 BLOOM
-            change           3.49999804 BLOOM
+            fee              0.00000236 BLOOM
+            change           3.49999764 BLOOM
             inputs           1
-            bytes            196
+            bytes            236
             final            no
 
             """.ReplaceLineEndings(),
@@ -107,7 +112,7 @@ public sealed class PayCommandTests : IDisposable
 
     [Theory]
     [InlineData("--fee", "1000", "0.00001000 BLOOM")]
-    [InlineData("--fee-rate", "7", "0.00001372 BLOOM")]
+    [InlineData("--fee-rate", "7", "0.00001652 BLOOM")]
     [InlineData("--fee", "0", "0.00000000 BLOOM")]
     public async Task The_requested_fee_is_paid(string option, string value, string fee)
     {
@@ -171,6 +176,7 @@ public sealed class PayCommandTests : IDisposable
         Assert.Equal(0, await paying);
         Assert.Equal(
             $"""
+            bloom: this payment has the id {Id}
             bloom: {sent.Id} is sent: waiting until it is final
             bloom: still waiting: 2 of 3 sealers must run
             bloom: still waiting: a peer is missing for 30 s
@@ -181,56 +187,6 @@ public sealed class PayCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task A_contested_payment_is_reported_only_when_a_final_block_has_it()
-    {
-        _node.Own(_key.Address, 5 * Bloom);
-        var confirmed = 1;
-        _node.Confirm = _ => new Confirmations(confirmed, 3);
-        _node.BeforeSubmit = () => _node.IsContested = _ => true;
-        var paying = Start("1");
-        await Advance(_app, () => _app.Error.Length > 0);
-        var sent = Assert.Single(_node.Waiting);
-        AssertError($"another payment spends the same coins as {sent.Id}: waiting until a block decides");
-
-        Mine(sent);
-        await AdvancePolls(5);
-        Assert.Equal((false, ""), (paying.IsCompleted, _app.Output));   // one of three sealers could undo it
-
-        confirmed = 2;
-        await Advance(_app, () => paying.IsCompleted);
-        Assert.Equal((0, "in block 10"), (await paying, _app.Fact("state")));
-    }
-
-    [Theory, InlineData(false), InlineData(true)]   // a reorganisation could make the first payment valid again, and both would be paid
-    public async Task A_lost_payment_is_made_again_but_only_when_a_final_block_has_its_rival(bool waits)
-    {
-        var coin = _node.Own(_key.Address, 5 * Bloom);
-        var confirmed = 1;
-        _node.Confirm = _ => new Confirmations(confirmed, 3);
-        var paying = waits ? Start("1", "--wait") : Start("1");
-        await Advance(_app, () => _node.Waiting.Count > 0);
-        var lost = _node.Submitted[0];
-        _node.JudgeTransaction = transaction => transaction.Id == lost.Id ? new(lost.Id, SubmitOutcome.Invalid, 6, "its coin is spent") { RivalHeight = 9 } : null;
-        _node.Waiting.Clear();
-        _node.Owned[_key.Address].RemoveAll(one => one.Output == coin);
-        var other = _node.Own(_key.Address, 4 * Bloom);
-        await AdvancePolls(10);
-        var submitted = _node.Inspect(() => _node.Submitted.ConvertAll(sent => sent.Id));   // the command keeps submitting
-        Assert.Equal((false, lost.Id), (paying.IsCompleted, Assert.Single(submitted.Distinct())));
-
-        confirmed = 2;
-        await Advance(_app, () => _node.Waiting.Count > 0);
-        var paid = _node.Inspect(() => Assert.Single(_node.Waiting));   // a list counts an item before it has stored it
-        Assert.Equal(other, Assert.Single(paid.Inputs).Spends);
-        Mine(paid);
-        await Advance(_app, () => paying.IsCompleted);
-        Assert.Equal(0, await paying);
-        Assert.Contains($"bloom: block 9 has another payment of the same coins instead of {lost.Id}: paying again", _app.Error, StringComparison.Ordinal);
-        Assert.Contains(paid.Id.ToString(), _app.Output, StringComparison.Ordinal);
-        Assert.Equal(2, _node.Submitted.Select(sent => sent.Id).Distinct().Count());
-    }
-
-    [Fact]   // without the proof that it is lost, to pay again could pay twice
     public async Task A_payment_that_has_vanished_for_no_known_reason_exits_1()
     {
         _node.Own(_key.Address, 5 * Bloom);
@@ -241,7 +197,8 @@ public sealed class PayCommandTests : IDisposable
         _node.Waiting.Clear();
         await Advance(_app, () => paying.IsCompleted);
         Assert.Equal(1, await paying);
-        AssertError($"transaction {sent.Id} has vanished, and the transaction was rejected: its fee is too low: the mempool is full; another node may still have it: check it with bloom tx before you pay again");
+        AssertError($"the transaction was rejected: its fee is too low: the mempool is full; another node may have transaction {sent.Id}: "
+            + $"{Repeat}, with a higher --fee-rate; or bloom cancel KEY '{Id}'");
     }
 
     [Fact]
@@ -257,7 +214,8 @@ public sealed class PayCommandTests : IDisposable
 
         await Advance(_app, () => paying.IsCompleted);
         Assert.Equal(2, await paying);
-        Assert.EndsWith($"which may have accepted transaction {_node.Waiting[0].Id}: check it with bloom tx before you pay again", _app.Error.TrimEnd(), StringComparison.Ordinal);
+        Assert.EndsWith(
+            $"which may have accepted transaction {_node.Waiting[0].Id}: {Repeat}", _app.Error.TrimEnd(), StringComparison.Ordinal);
     }
 
     [Fact]   // another node can have accepted a payment of the same coins
@@ -299,11 +257,6 @@ public sealed class PayCommandTests : IDisposable
     public async Task Ten_payments_can_be_made_from_one_coin_at_the_same_time()
     {
         _node.Own(_key.Address, 25 * Bloom);
-
-        // A payment that meets a conflict stays undecided until a block has its rival, which is so at its next submission.
-        _node.JudgeTransaction = transaction => _node.Submitted.Count(sent => sent.Id == transaction.Id) > 1
-            ? new(transaction.Id, SubmitOutcome.Invalid, 6, "its coin is spent") { RivalHeight = 9 }
-            : null;
         await Task.WhenAll(Enumerable.Range(0, 10).Select(async _ =>
         {
             using var app = new TestApp(_node);   // with a clock of its own, on which the others' pauses take no time
@@ -313,7 +266,7 @@ public sealed class PayCommandTests : IDisposable
         Assert.Equal(20 * Bloom, _node.Waiting.SelectMany(sent => sent.Outputs).Where(output => output.Address == TestBlocks.Bob).Aggregate(0ul, (sum, output) => sum + output.Amount));
 
         Assert.Equal(1, await Pay("5", "--fee", "0"));
-        AssertError("1 spendable output holds 4.99998040 coins, and 5.00000000 are needed, the fee included");
+        AssertError("1 spendable output holds 4.99997640 coins, and 5.00000000 are needed, the fee included");
     }
 
     [Fact]
@@ -323,12 +276,12 @@ public sealed class PayCommandTests : IDisposable
         Assert.Equal(0, await Pay("1"));
         _node.IsChainFull = true;
         Assert.Equal(1, await Pay("4", "--fee", "0"));   // more than there is
-        AssertError("0 spendable outputs hold 0.00000000 coins, and 4.00000000 are needed, the fee included; 3.99999804 coins can be spent after the next block");
+        AssertError("0 spendable outputs hold 0.00000000 coins, and 4.00000000 are needed, the fee included; "
+            + "3.99999764 coins can be spent after the next block");
 
         using var app = new TestApp(_node);
         var paying = app.Run("pay", KeyPath, TestBlocks.Bob.ToString(), "1", "--no-wait");
-        await Advance(app, () => app.Error.Length > 0);
-        Assert.Equal("bloom: too many unconfirmed payments in a row: waiting for the next block", app.Error.TrimEnd());
+        await Advance(app, () => app.Error.Contains("too many unconfirmed payments in a row: waiting", StringComparison.Ordinal));
         Assert.Single(_node.Waiting);
 
         _node.IsChainFull = false;
@@ -357,8 +310,8 @@ public sealed class PayCommandTests : IDisposable
         Assert.Equal(1, await Pay("1"));
         Assert.InRange(_node.Submitted.Count, 2, 100);
         var txid = Assert.Single(_node.Submitted.Select(sent => sent.Id).Distinct());
-        AssertError($"transaction {txid} has vanished, and the transaction was rejected: it breaks rule 6: {reason}; "
-            + "another node may still have it: check it with bloom tx before you pay again");
+        AssertError($"the transaction was rejected: it breaks rule 6: {reason}; another node may have transaction {txid}: "
+            + $"{Repeat}, with a higher --fee-rate; or bloom cancel KEY '{Id}'");
     }
 
     [Fact]   // the node repeats a lost call to its grains, and the transaction may be in a block by then
@@ -382,7 +335,7 @@ public sealed class PayCommandTests : IDisposable
         Assert.Equal(2, await Pay("1"));
         var txid = Assert.Single(_node.Submitted.Select(sent => sent.Id).Distinct());   // the same payment again
         Assert.InRange(_node.Submitted.Count, 3, 100);
-        AssertError($"no answer from the node, which may have accepted transaction {txid}: check it with bloom tx before you pay again");
+        AssertError($"no answer from the node, which may have accepted transaction {txid}: {Repeat}");
     }
 
     [Fact]
@@ -392,7 +345,7 @@ public sealed class PayCommandTests : IDisposable
         using var stop = new CancellationTokenSource();
         _node.BeforeSubmit = stop.Cancel;
         Assert.Equal(130, await _app.Run(stop.Token, "pay", KeyPath, TestBlocks.Bob.ToString(), "1"));
-        Assert.EndsWith(": check it with bloom tx before you pay again", _app.Error.TrimEnd(), StringComparison.Ordinal);
+        Assert.EndsWith($": {Repeat}", _app.Error.TrimEnd(), StringComparison.Ordinal);
     }
 
     [Theory]

@@ -2,6 +2,8 @@ using System.Text.Json.Nodes;
 using BloomCoin.Chain;
 using BloomCoin.Cli.Tests.Fakes;
 using BloomCoin.Keys;
+using BloomCoin.Testing;
+using BloomCoin.Testing.Processes;
 
 namespace BloomCoin.Cli.Tests.Commands;
 
@@ -46,10 +48,80 @@ public sealed class PayOnceTests : IDisposable
         _node.Add(TestBlocks.On(Chain[^1], 1, Assert.Single(_node.Waiting)).Bytes.ToArray());
         _node.Waiting.Clear();
         var before = _app.Output.Length;
-        Assert.Equal((0, 1), (await Pay("1", "--id", "refund 42", "--json"), Payments));
+        Assert.Equal((0, 0), (await Pay("1", "--id", "refund 42", "--json"), _node.Waiting.Count));
         var paid = JsonNode.Parse(_app.Output[before..])!;
         Assert.Equal(("final", "refund 42", true), ((string?)paid["state"], (string?)paid["id"], (bool?)paid["repeated"]));
         Assert.Equal(10, (int?)paid["transactions"]![0]!["block"]!["height"]);
+    }
+
+    [Theory, InlineData("--id", "a"), InlineData("--reference", "INV-1")]
+    public async Task An_id_or_a_reference_is_paid_again_only_with_a_count_and_no_file_remembers_it(params string[] options)
+    {
+        await Pay("1", options);
+        Mine();
+        Assert.Equal((0, 1), (await Pay("1", options), Payments));
+        Assert.Matches("^paid before in block 10 at 20.*, and nothing more was paid; .* add --again 2$", _app.Fact("repeated"));
+        for (var repeat = 0; repeat < 2; repeat++) await Pay("1", [.. options, "--again", "2"]);
+        Assert.Equal(2, Payments);
+        Assert.Equal([KeyPath], Directory.GetFiles(_app.PathOf("")));
+    }
+
+    [Fact]
+    public async Task The_same_id_with_another_amount_is_refused_and_order_says_what_is_paid()
+    {
+        Assert.Equal(1, await _app.RunInTime("order", KeyPath, "a"));
+        await Pay("1", "--id", "a");
+        Assert.Equal(4, await _app.RunInTime("order", KeyPath, "a"));
+        var paid = Mine();
+        var before = _app.Output.Length;
+        Assert.Equal(0, await _app.RunInTime("order", $"{_key.Address}", "a", "--json"));
+        var facts = JsonNode.Parse(_app.Output[before..])!;
+        Assert.Equal(("paid", $"{paid.Id}"), ((string?)facts["state"], (string?)facts["txids"]![0]));
+
+        Assert.Equal((1, 1), (await Pay("2", "--id", "a"), Payments));
+        Assert.Contains("bloom: a has a payment with other payees or amounts in block 10", _app.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_payment_without_an_id_names_one_by_which_it_can_be_repeated()
+    {
+        await Pay("1");
+        Assert.Equal((4, 1), (await Pay("1", "--id", _app.Error.Split(' ')[^1].Trim()), Payments));
+    }
+
+    [Theory, InlineData("my.key.journal"), InlineData("k.journal")]   // version 0.3.0 kept a journal beside the link
+    [NeedsLinux("symbolic links")]
+    public async Task The_journal_of_a_key_counts_through_a_link(string name)
+    {
+        await new FileJournal(_app.PathOf(name)).TryAppend("r", 0, "unreadable", default);
+        var link = File.CreateSymbolicLink(_app.PathOf("k"), "my.key");
+        Assert.Equal((1, 0), (await _app.RunInTime("pay", link.FullName, $"{TestBlocks.Bob}", "1", "--id", "r", "--no-wait"), Payments));
+        Assert.Contains("the journal of r is damaged", _app.Error, StringComparison.Ordinal);
+    }
+
+    [Theory, InlineData(false), InlineData(true), Trait("Needs", "Releases")]
+    public async Task On_one_journal_with_the_bloom_of_the_last_release_each_id_is_paid_once(bool isTable)
+    {
+        using var server = await NodeServer.Start(_node);
+        await File.WriteAllTextAsync(_app.PathOf("payees.csv"), $"{TestBlocks.Bob},2\n");
+        string[] pay = ["--node", server.Address, "pay", KeyPath];
+        string[] begun =
+            isTable ? [.. pay, "--file", _app.PathOf("payees.csv"), "--yes"] : [.. pay, $"{TestBlocks.Bob}", "1", "--id", "old"];
+        var released = await ReleasedBuild.PathOf(ReleasedBuild.Last, "Cli/bloom");
+        _node.JudgeTransaction = transaction =>
+        {
+            _node.Add(TestBlocks.On(Chain[^1], 1, transaction).Bytes.ToArray());
+            return null;
+        };
+        Assert.Equal(0, (await ChildProcess.Run(released, begun)).Code);
+        (_node.JudgeTransaction, var stored) = (_ => null, _node.Submitted[0]);
+        Assert.Equal((0, 1), (await _app.RunInTime(begun), Payments));
+        Assert.Contains($"{stored.Id}", _app.Output, StringComparison.Ordinal);
+        if (isTable) return;
+
+        string[] fresh = [.. pay, $"{TestBlocks.Bob}", "1", "--id", "new"];
+        Assert.Equal((4, 2), (await _app.RunInTime([.. fresh, "--no-wait"]), Payments));
+        Assert.Equal((1, 2), ((await ChildProcess.Run(released, fresh)).Code, Payments));
     }
 
     [Fact]
@@ -64,94 +136,17 @@ public sealed class PayOnceTests : IDisposable
     }
 
     [Fact]
-    public async Task The_same_id_with_another_amount_is_refused_and_another_id_pays()
-    {
-        var journal = _app.PathOf("elsewhere");
-        Assert.Equal(4, await Pay("1", "--id", "a", "--journal", journal));
-        Assert.Equal(1, await Pay("2", "--id", "a", "--journal", journal));
-        Assert.EndsWith(
-            "bloom: a has a payment with other payees or amounts, which is or may become final, and nobody may be paid twice",
-            _app.Error.TrimEnd(), StringComparison.Ordinal);
-        Assert.Equal((4, 2), (await Pay("2", "--id", "b", "--journal", journal), Payments));
-        Assert.False(File.Exists($"{KeyPath}.journal"));
-    }
-
-    [Fact]
-    [NeedsLinux("symbolic links")]
-    public async Task All_links_to_a_key_or_a_table_share_its_journal()
-    {
-        await File.WriteAllTextAsync(_app.PathOf("payees.csv"), $"{TestBlocks.Bob},2\n");
-        Directory.CreateDirectory(_app.PathOf("one/two"));
-        Directory.CreateSymbolicLink(_app.PathOf("short"), "one/two");
-        File.CreateSymbolicLink(_app.PathOf("one/two/k"), "../../my.key");
-        File.CreateSymbolicLink(_app.PathOf("one/two/t"), "../../payees.csv");
-        foreach (var (key, table) in ((string, string)[])[("short/k", "short/t"), ("my.key", "payees.csv")])
-        {
-            Assert.Equal(4, await _app.RunInTime("pay", _app.PathOf(key), $"{TestBlocks.Bob}", "1", "--id", "r", "--no-wait"));
-            Assert.Equal(4, await _app.RunInTime("pay", _app.PathOf(key), "--file", _app.PathOf(table), "--yes", "--no-wait"));
-        }
-
-        Assert.Equal(2, Payments);
-    }
-
-    [Fact]
-    [NeedsLinux("symbolic links")]
-    public async Task The_journals_that_version_0_3_0_has_kept_beside_links_still_count()
-    {
-        var (key, table) = (_app.PathOf("k"), _app.PathOf("t"));
-        await File.WriteAllTextAsync(table, $"{TestBlocks.Bob},2\n");
-        await Pay("1", "--id", "r", "--journal", $"{key}.journal");
-        await _app.RunInTime("pay", KeyPath, "--file", table, "--yes", "--no-wait");
-        File.Move(table, _app.PathOf("payees.csv"));
-        File.CreateSymbolicLink(table, "payees.csv");
-        File.CreateSymbolicLink(key, "my.key");
-
-        Assert.Equal(4, await _app.RunInTime("pay", key, $"{TestBlocks.Bob}", "1", "--id", "r", "--no-wait"));
-        Assert.Equal(4, await _app.RunInTime("pay", key, "--file", table, "--yes", "--no-wait"));
-        Assert.Equal(2, Payments);
-    }
-
-    [Theory, InlineData(false, 4, 2, "new.key.journal is new"), InlineData(true, 1, 1, "r-1 has a payment of another key")]
-    [NeedsLinux("symbolic links")]
-    public async Task A_replaced_key_refuses_the_ids_of_a_copied_journal_or_announces_a_new_one(
-        bool isCopied, int code, int payments, string said)
-    {
-        var link = File.CreateSymbolicLink(_app.PathOf("hot.key"), "my.key");
-        string[] pay = ["pay", link.FullName, $"{TestBlocks.Bob}", "10", "--id", "r-1", "--no-wait"];
-        Assert.Equal(4, await _app.RunInTime(pay));
-
-        using var next = PrivateKey.Generate();
-        KeyFile.Create(_app.PathOf("new.key"), next);
-        _node.Own(next.Address, 400 * Bloom);
-        if (isCopied) File.Copy($"{KeyPath}.journal", _app.PathOf("new.key.journal"));
-        link.Delete();
-        link.CreateAsSymbolicLink("new.key");
-        Assert.Equal((code, payments), (await _app.RunInTime(pay), Payments));
-        Assert.Contains(said, _app.Error, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task A_new_journal_is_announced_once_and_says_if_its_key_has_paid()
-    {
-        await Pay("1", "--id", "a");
-        await Pay("1", "--id", "b");
-        Assert.Single(_app.Error.Split('\n'), line => line.Contains("journal", StringComparison.Ordinal));
-        File.Delete($"{KeyPath}.journal");
-        await Pay("1", "--id", "a");
-        Assert.Contains($"the journal {KeyPath}.journal is new, but this key has paid before", _app.Error, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task A_higher_fee_replaces_a_stored_payment_that_a_full_mempool_has_evicted_but_an_absurd_one_needs_a_confirmation()
+    public async Task A_higher_fee_replaces_a_payment_that_a_full_mempool_has_evicted_but_an_absurd_one_needs_a_confirmation()
     {
         Assert.Equal(4, await Pay("1", "--id", "a"));
         var evicted = Assert.Single(_node.Waiting);
         _node.Waiting.Clear();
-        _node.JudgeTransaction = sent => sent.Id == evicted.Id ? new(sent.Id, Abstractions.SubmitOutcome.FeeTooLow, 0, "it is full") : null;
+        _node.JudgeTransaction = sent =>
+            sent.Outputs[^1] == evicted.Outputs[^1] ? new(sent.Id, Abstractions.SubmitOutcome.FeeTooLow, 0, "it is full") : null;
         Assert.Equal(1, await Pay("1", "--id", "a"));
         Assert.Contains("with a higher --fee-rate", _app.Error, StringComparison.Ordinal);
-        Assert.Equal((1, 1), (await Pay("1", "--id", "a", "--fee-rate", "100000"), Payments));
-        Assert.Equal((4, 2), (await Pay("1", "--id", "a", "--fee-rate", "3"), Payments));
+        Assert.Equal((1, 0), (await Pay("1", "--id", "a", "--fee-rate", "100000"), _node.Waiting.Count));
+        Assert.Equal(4, await Pay("1", "--id", "a", "--fee-rate", "3"));
         Assert.Equal(evicted.Inputs[0].Spends, Assert.Single(Assert.Single(_node.Waiting).Inputs).Spends);
     }
 
@@ -178,7 +173,7 @@ public sealed class PayOnceTests : IDisposable
         using var payee = PrivateKey.Generate();
         KeyFile.Create(_app.PathOf("payee.key"), payee);
         Assert.Equal(0, await _app.RunInTime("pay", KeyPath, _app.PathOf("payee.key"), "1", "--no-wait"));
-        Assert.Equal(payee.Address, Assert.Single(_node.Waiting).Outputs[0].Address);
+        Assert.Equal(payee.Address, Assert.Single(_node.Waiting).Outputs[1].Address);
 
         Assert.Equal(0, await _app.Run("pay", KeyPath, KeyPath, "1", "--reference", "INV-1", "--dry-run"));
         Assert.Contains("the key's own address, which tills and shops do not count", _app.Error, StringComparison.Ordinal);
@@ -193,7 +188,7 @@ public sealed class PayOnceTests : IDisposable
     }
 
     [Theory, InlineData("--id", ""), InlineData("--journal", "file"), InlineData("--id", "a", "--dry-run")]
-    [InlineData("--wait")]
+    [InlineData("--wait"), InlineData("--again", "2"), InlineData("--id", "a", "--again", "1")]
     [InlineData("--id", "\r"), InlineData("--id", "a", "--journal", ""), InlineData("--reference", "tr\ufffdger")]
     public async Task An_id_or_a_reference_that_would_not_be_remembered_exits_2(params string[] options) =>
         Assert.Equal((2, 0), (await Pay("1", options), Payments));
@@ -238,18 +233,26 @@ public sealed class PayOnceTests : IDisposable
         Assert.Equal(1, await Pay("500"));
         Assert.EndsWith("; the amount all pays everything less the fee", _app.Error.TrimEnd(), StringComparison.Ordinal);
         Assert.Equal(0, await Pay("all"));
-        Assert.Equal([new((500 * Bloom) - 156, TestBlocks.Bob)], Assert.Single(_node.Waiting).Outputs);
-        Assert.Equal(("499.99999844 BLOOM", "0.00000000 BLOOM"), (_app.Fact("amount"), _app.Fact("change")));
+        Assert.Equal([new((500 * Bloom) - 196, TestBlocks.Bob)], Assert.Single(_node.Waiting).Outputs.Skip(1));
+        Assert.Equal(("499.99999804 BLOOM", "0.00000000 BLOOM"), (_app.Fact("amount"), _app.Fact("change")));
     }
 
     [Theory]
-    [InlineData("", 0, "--fee-rate", "100000000"), InlineData("n", 0, "--fee", "19600000000")]
+    [InlineData("", 0, "--fee-rate", "100000000"), InlineData("n", 0, "--fee", "23600000000")]
     [InlineData("y", 1, "--fee-rate", "100000000"), InlineData("", 1, "--fee-rate", "100000000", "--yes")]
     public async Task An_absurd_fee_needs_a_confirmation(string answer, int payments, params string[] options)
     {
         _app.Input = new StringReader(answer);
         Assert.Equal((1 - payments, payments), (await Pay("1", options), Payments));
-        Assert.StartsWith("bloom: the fee is 196.00000000 BLOOM, and 0.00000196 would be enough", _app.Error, StringComparison.Ordinal);
+        Assert.StartsWith("bloom: the fee is 236.00000000 BLOOM, and 0.00000236 would be enough", _app.Error, StringComparison.Ordinal);
+    }
+
+    private Transaction Mine()
+    {
+        var payment = Assert.Single(_node.Waiting);
+        _node.Add(TestBlocks.On(Chain[^1], 1, payment).Bytes.ToArray());
+        _node.Waiting.Clear();
+        return payment;
     }
 
     private Task<int> Pay(string amount, params string[] options) =>

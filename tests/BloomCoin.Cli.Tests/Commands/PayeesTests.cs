@@ -1,7 +1,7 @@
-using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Cli.Tests.Fakes;
 using BloomCoin.Keys;
+using BloomCoin.Wallet.Journals;
 
 namespace BloomCoin.Cli.Tests.Commands;
 
@@ -44,10 +44,10 @@ public sealed class PayeesTests : IDisposable
     {
         _node.Own(_key.Address, 5 * Bloom);
         Assert.Equal(Sent, await Pay("--yes"));
-        Assert.Equal(("2", "4.00000000 BLOOM", "0.00000276 BLOOM"), (_app.Fact("payees"), _app.Fact("amount"), _app.Fact("fee")));
+        Assert.Equal(("2", "4.00000000 BLOOM", "0.00000316 BLOOM"), (_app.Fact("payees"), _app.Fact("amount"), _app.Fact("fee")));
         var outputs = Assert.Single(_node.Waiting).Outputs;
-        Assert.Equal([150_000_000, 0, 250_000_000, 99_999_724], outputs.Select(output => output.Amount));
-        Assert.Equal(["INV-42", null, null, null], PaymentReference.ReadAll(outputs));
+        Assert.Equal([0, 150_000_000, 0, 250_000_000, 99_999_684], outputs.Select(output => output.Amount));
+        Assert.Equal([null, "INV-42", null, null, null], PaymentReference.ReadAll(outputs));
 
         Assert.Equal(Sent, await Pay("--yes"));
         Assert.Equal(1, Payments);
@@ -55,8 +55,24 @@ public sealed class PayeesTests : IDisposable
 
         _node.Add(TestBlocks.On(Chain[^1], 1, Assert.Single(_node.Waiting)).Bytes.ToArray());
         _node.Waiting.Clear();
-        Assert.Equal((0, 1), (await Pay("--yes"), Payments));
-        Assert.Contains($"paid before: to pay everybody again, delete {Journal}", _app.Output, StringComparison.Ordinal);
+        File.Copy(Table, _app.PathOf("payees (1).csv"));
+        Assert.Equal((0, 1), (await _app.RunInTime("pay", _app.PathOf("my.key"), "--file", _app.PathOf("payees (1).csv")), Payments));
+        Assert.Matches("paid before in block 10 at 20.*; to pay again on purpose, add --again 2", _app.Output);
+        Assert.Equal((Sent, 2), (await Pay("--yes", "--again", "2"), Payments));
+        Assert.False(File.Exists(Journal));
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_table_that_was_sorted_anew_or_that_has_changed_under_its_id_is_refused(bool hasId)
+    {
+        _node.Own(_key.Address, 50 * Bloom);
+        string[] options = hasId ? ["--yes", "--id", "March"] : ["--yes"];
+        Assert.Equal(Sent, await Pay(options));
+        _node.Add(TestBlocks.On(Chain[^1], 1, Assert.Single(_node.Waiting)).Bytes.ToArray());
+        _node.Waiting.Clear();
+        Save(("2.5", ""), (hasId ? "1.6" : "1.5", "INV-42"));
+        Assert.Equal((1, 1), (await Pay(options), Payments));
+        Assert.Contains("has a payment with other payees or amounts", _app.Error, StringComparison.Ordinal);
     }
 
     [Theory, InlineData("y", Sent), InlineData("n", 1), InlineData("", 1)]
@@ -66,11 +82,10 @@ public sealed class PayeesTests : IDisposable
         _app.Input = new StringReader(answer);
         Assert.Equal(code, await Pay());
         Assert.Equal(code == Sent, Payments == 1);
-        Assert.Equal(code == Sent, File.Exists(Journal));
     }
 
     [Fact]
-    public async Task After_a_lost_answer_the_same_command_sends_the_same_transaction()
+    public async Task After_a_lost_answer_the_same_command_pays_once()
     {
         _node.Own(_key.Address, 5 * Bloom);
         _node.Own(_key.Address, 5 * Bloom);
@@ -81,57 +96,9 @@ public sealed class PayeesTests : IDisposable
                 + "repeat the command, which pays nobody twice",
             _app.Error.TrimEnd(), StringComparison.Ordinal);
 
-        await File.AppendAllTextAsync(Journal, "2 1 0100");   // as a crash can leave it
-        _node.JudgeTransaction = _ => null;
-        Assert.Equal(Sent, await Pay("--yes"));
-        Assert.Equal((1, 1), (Payments, _node.Waiting.Count));
-    }
-
-    [Theory, InlineData(SubmitOutcome.Invalid, 3, false), InlineData(SubmitOutcome.FeeTooLow, 0, true)]
-    public async Task A_rejected_transaction_is_kept_unless_it_is_valid_nowhere(SubmitOutcome outcome, int rule, bool isKept)
-    {
-        _node.Own(_key.Address, 5 * Bloom);
-        _node.JudgeTransaction = transaction => new(transaction.Id, outcome, rule, "the test says so");
-        Assert.Equal(1, await Pay("--yes", "--fee-rate", "0"));
-        Assert.Equal(isKept, File.Exists(Journal));
         _node.JudgeTransaction = _ => null;
         Assert.Equal(Sent, await Pay("--yes"));
         Assert.Single(_node.Waiting);
-    }
-
-    [Fact]
-    public async Task Payees_whose_transaction_is_lost_for_good_are_paid_by_another()
-    {
-        var coin = _node.Own(_key.Address, 5 * Bloom);
-        _node.Confirm = _ => new Confirmations(2, 3);
-        Hash256? lost = null;
-        _node.JudgeTransaction = transaction =>
-        {
-            lost ??= transaction.Id;
-            if (transaction.Id != lost) return null;
-            if (_node.Submitted.Count == 1) throw new TimeoutException("late");   // another payment of the coin is in block 9 meanwhile
-            _node.Owned[_key.Address].RemoveAll(one => one.Output == coin);
-            if (_node.Owned[_key.Address].Count == 0) _node.Own(_key.Address, 6 * Bloom);
-            return new(transaction.Id, SubmitOutcome.Invalid, 6, "its coin is spent") { RivalHeight = 9 };
-        };
-        Assert.Equal(Sent, await Pay("--yes"));
-        Assert.Equal(2, Payments);
-        Assert.NotEqual(lost, Assert.Single(_node.Waiting).Id);
-        Assert.Contains($"bloom: block 9 has another payment of the same coins instead of {lost}: paying again", _app.Error, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task A_table_that_has_changed_since_it_was_paid_is_refused()
-    {
-        _node.Own(_key.Address, 50 * Bloom);
-        Assert.Equal(Sent, await Pay("--yes"));
-        Save(("1.5", "INV-42"), ("2.5", ""), ("3.5", "new"));
-        Assert.Equal(1, await Pay("--yes"));
-        Assert.Equal(
-            "bloom: the table has a payment with other payees or amounts, which is or may become final, and nobody may be paid twice: "
-                + $"put new payments into a new file, or delete {Journal} to pay all of this one",
-            _app.Error.TrimEnd().Split(Environment.NewLine)[^1]);
-        Assert.Equal(1, Payments);
     }
 
     [Fact]
@@ -149,7 +116,7 @@ public sealed class PayeesTests : IDisposable
     {
         _node.Own(_key.Address, 3 * Bloom);
         Assert.Equal(1, await Pay("--yes"));
-        Assert.Equal("bloom: 1 spendable output holds 3.00000000 coins, and 4.00000236 are needed, the fee included", _app.Error.TrimEnd());
+        Assert.Equal("bloom: 1 spendable output holds 3.00000000 coins, and 4.00000276 are needed, the fee included", _app.Error.TrimEnd());
         Assert.False(File.Exists(Journal));
     }
 
@@ -173,7 +140,7 @@ public sealed class PayeesTests : IDisposable
         Assert.Equal(Sent, await Pay("--json"));
         var paid = System.Text.Json.Nodes.JsonNode.Parse(_app.Output)!;
         Assert.Equal(
-            ("sent", 2, 4 * Bloom, 276), ((string?)paid["state"], (int?)paid["payees"], (ulong?)paid["amount"], (int?)paid["fee"]));
+            ("sent", 2, 4 * Bloom, 316), ((string?)paid["state"], (int?)paid["payees"], (ulong?)paid["amount"], (int?)paid["fee"]));
         Assert.Equal(Assert.Single(_node.Waiting).Id.ToString(), (string?)paid["transactions"]![0]!["txid"]);
         Assert.Contains("4.00000000 BLOOM", _app.Error, StringComparison.Ordinal);
     }
@@ -192,10 +159,9 @@ public sealed class PayeesTests : IDisposable
     public async Task A_damaged_journal_is_refused_and_left_as_it_is()
     {
         _node.Own(_key.Address, 50 * Bloom);
-        Assert.Equal(Sent, await Pay("--yes"));
-        var damaged = (await File.ReadAllTextAsync(Journal))[..^3] + "\n";
+        var damaged = (await File.ReadAllTextAsync(Testing.RepositoryFile.Path("tests", "vectors", "table-0.2.0.csv.paid")))[..^3] + "\n";
         await File.WriteAllTextAsync(Journal, damaged);
-        Assert.Equal((1, 1), (await Pay("--yes"), Payments));
+        Assert.Equal((1, 0), (await Pay("--yes"), Payments));
         Assert.Equal(damaged, await File.ReadAllTextAsync(Journal));
     }
 
@@ -220,20 +186,19 @@ public sealed class PayeesTests : IDisposable
         Assert.Matches("(?s)\"wallet\".*\"recipient\".*--address-column", _app.Error);
 
         Assert.Equal(Sent, await Pay("--yes", "--address-column", "recipient"));
-        Assert.Equal($"{TestBlocks.Bob}", $"{Assert.Single(_node.Waiting).Outputs[0].Address}");
+        Assert.Equal($"{TestBlocks.Bob}", $"{Assert.Single(_node.Waiting).Outputs[1].Address}");
         Assert.Equal((2, 1), (await Pay("--yes"), Payments));
-        Assert.Contains("the same columns as before", _app.Error, StringComparison.Ordinal);
     }
 
-    [Fact]   // earlier versions began such tables
-    public async Task An_ambiguous_table_whose_journal_has_the_same_payees_is_continued()
+    [Fact]
+    public async Task An_ambiguous_table_whose_payees_have_a_payment_is_continued()
     {
         _node.Own(_key.Address, 50 * Bloom);
         Save(("2.5", "eur"));
         Assert.Equal(Sent, await Pay("--yes"));
         await File.WriteAllTextAsync(Table, $"{TestBlocks.Bob},2.5,eur\n");
         Assert.Equal((Sent, 1), (await Pay("--yes"), Payments));
-        File.Delete(Journal);
+        _node.Waiting.Clear();
         Assert.Equal((2, 1), (await Pay("--yes"), Payments));
     }
 

@@ -55,7 +55,7 @@ public sealed class ReferenceTests : IDisposable
     public async Task A_link_that_cannot_be_meant_is_refused(string parameters, string amount, int code, string error)
     {
         Assert.Equal(code, await _app.Run(["pay", _app.PathOf("my.key"), $"bloom:{TestBlocks.Bob}{parameters}", .. amount.Length > 0 ? [amount] : Array.Empty<string>()]));
-        Assert.StartsWith($"bloom: {error}", _app.Error, StringComparison.Ordinal);
+        Assert.StartsWith($"bloom: {error}", _app.Error.TrimEnd().Split('\n')[^1], StringComparison.Ordinal);
         Assert.Empty(_node.Submitted);
     }
 

@@ -58,7 +58,7 @@ public sealed class LostOutputTests : IDisposable
         using var key = TestBlocks.VectorKey(0);
         _node.Own(key.Address, 500_000_000);
         KeyFile.Create(_app.PathOf("my.key"), key);
-        var paying = Shell("bloom pay my.key 712c8d5eac95a29dcff0c000690d37ba7457f2e71b5e9f496a15131de618292b 1.5 > /dev/full");
+        var paying = Shell("bloom pay my.key 712c8d5eac95a29dcff0c000690d37ba7457f2e71b5e9f496a15131de618292b 1.5 --id a > /dev/full");
         await Eventually.True("the payment is sent", () => Task.FromResult(_node.Waiting.Count > 0));
         var payment = _node.Waiting[0];
         _node.Add(TestBlocks.On(Chain[^1], 1, payment).Bytes.ToArray());

@@ -17,20 +17,16 @@ public sealed class FailingDiskTests : IDisposable
         if (!File.Exists("/usr/bin/strace")) Assert.Skip(MissingTool.SkipReason("strace is not installed"));
         using var key = TestBlocks.VectorKey(0);
         KeyFile.Create(PathOf("my.key"), key);
-        File.WriteAllText(PathOf("payees.csv"), $"{TestBlocks.Bob},1\n");
         _node.Own(key.Address, 500_000_000);
     }
 
     public void Dispose() => _folder.Delete(recursive: true);
 
     [Theory]
-    [InlineData("fsync:error=EIO", "my.key 1 --id one"), InlineData("fsync:error=EIO", "--file payees.csv --yes")]
-    [InlineData("fsync:error=EIO:when=2", "my.key 1 --id one")]   // the second call syncs the folder
-    [InlineData("fsync:error=EIO:when=2", "--file payees.csv --yes")]
-    [InlineData("flock:error=ENOLCK", "my.key 1 --id one"), InlineData("flock:error=ENOLCK", "--file payees.csv --yes")]
-    public async Task Nothing_is_sent_that_is_not_stored(string fault, string order)
+    [InlineData("fsync:error=EIO"), InlineData("fsync:error=EIO:when=2"), InlineData("flock:error=ENOLCK")]   // the second syncs the folder
+    public async Task Nothing_is_sent_before_a_journal_has_stored_its_entry(string fault)
     {
-        var (code, lines) = await Run(fault, $"pay my.key {order}");
+        var (code, lines) = await Run(fault, "pay my.key my.key 1 --id one --journal ids");
         Assert.True(code == 2 && lines.Contains("bloom: cannot write", StringComparison.Ordinal), lines);
         Assert.Empty(_node.Submitted);
         Assert.Empty(_folder.GetFiles("*.partial"));

@@ -40,13 +40,29 @@ public sealed class WalletNodeTests : IDisposable
             _node.Add(TestBlocks.On(Chain[^1], 1, transaction).Bytes.ToArray());
             return new(transaction.Id, SubmitOutcome.Confirmed, 0, "", Height: 10);
         };
-        using var wallet = _node.OpenWallet(_key, new MemoryJournal());
+        using var wallet = _node.OpenWallet(_key);
         var paid = (await wallet.Pay("one", new Payee(TestBlocks.Bob, 100))).Parts[0].Transaction.Id;
         Assert.Equal([paid, paid], _node.Submitted.Select(sent => sent.Id));
     }
 
+    [Theory, InlineData(9, false), InlineData(10, true)]   // a node that is cut off names the height of its own block
+    public async Task Through_Orleans_only_a_block_that_spends_the_coin_is_a_rival(int height, bool isRival)
+    {
+        var (payee, payment) = (new Payee(TestBlocks.Bob, 5), TestBlocks.Spend(TestBlocks.Somewhere(1), 5, TestBlocks.Bob));
+        _node.Add(TestBlocks.On(Chain[^1], 1, TestBlocks.Spend(TestBlocks.Somewhere(1), 4, TestBlocks.Bob)).Bytes.ToArray());
+        _node.JudgeTransaction = _ => new(payment.Id, SubmitOutcome.Invalid, 6, "spent") { RivalHeight = height };
+        _node.Own(_key.Address, 1000);
+        var (journal, hash) = (new MemoryJournal(), Convert.ToHexStringLower(Wallet.Paying.Marks.HashOf([payee], paysAll: false)));
+        var entry = $"payees {hash};payer {_key.Address};network {Chain[0].Hash};0 1 {Convert.ToHexStringLower(payment.Bytes.Span)}";
+        await journal.TryAppend("x", 0, entry, default);
+        using var stop = new CancellationTokenSource();
+        using var wallet = _node.OpenWallet(_key, journal, onNote: _ => stop.Cancel());
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => wallet.Pay("x", payee, stop.Token));
+        Assert.Equal(isRival, (await journal.Read("x", default)).Contains("0 0 -"));
+    }
+
     [Fact]
-    public async Task Through_Orleans_a_failure_is_no_refusal_and_a_final_rival_leads_to_another_payment()
+    public async Task Through_Orleans_a_failure_is_no_refusal()
     {
         _node.Own(_key.Address, 1000);
         Queue<Exception> failures = new(
@@ -54,13 +70,12 @@ public sealed class WalletNodeTests : IDisposable
         _node.JudgeTransaction = transaction =>
         {
             if (failures.TryDequeue(out var failure)) throw failure;
-            if (transaction.Id == _node.Submitted[0].Id) return new(transaction.Id, SubmitOutcome.Invalid, 6, "spent") { RivalHeight = 9 };
             _node.Add(TestBlocks.On(Chain[^1], 1, transaction).Bytes.ToArray());
             return new(transaction.Id, SubmitOutcome.Confirmed, 0, "", Height: 10);
         };
-        using var wallet = _node.OpenWallet(_key, new MemoryJournal());
+        using var wallet = _node.OpenWallet(_key);
         var part = (await wallet.Pay("one", new Payee(TestBlocks.Bob, 100))).Parts[0];
-        Assert.Equal([part.Transaction.Id], _node.Submitted.Select(sent => sent.Id).Distinct().Skip(1));
+        Assert.Equal([part.Transaction.Id], _node.Submitted.Select(sent => sent.Id).Distinct());
         Assert.Equal(
             (10, "there is no receipt: block 10 is final without votes, and only votes make a receipt"),
             (part.Block!.Height, part.WhyNoReceipt));

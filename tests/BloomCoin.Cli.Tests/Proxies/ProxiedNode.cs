@@ -35,7 +35,9 @@ public sealed class ProxiedNode : IAsyncLifetime
             Node.Own(TestBlocks.Bob, 500, height);
         }
 
-        // The key's only coin is pending, so that a payment reads the bytes of its parent.
+        var final = new BlockSummary(5, _chain[5].Bytes[..BlockHeader.Length].ToArray(), 0, 0, null, new(2, 2));
+        Node.Claims[Key.Address] = [new(Wallet.Paying.Marks.NameOf("paid", 0), 1, _chain[5].Transactions[1].Id) { Block = final }];
+
         _pending = TestBlocks.Spend(new OutPoint(_chain[1].Transactions[1].Id, 0), 500_000_000, Key.Address);
         Node.Waiting.Add(_pending);
         Node.JudgeTransaction = payment =>

@@ -102,7 +102,8 @@ internal sealed partial class FakeNode
     }, cancellation);
 
     public Task<FoundClaim[]> FindClaims(Hash256 payer, UInt128[] names, CancellationToken cancellation = default) =>
-        Answer(() => Claims.GetValueOrDefault(payer, []).Where(claim => names.Contains(claim.Name)).ToArray(), cancellation);
+        Answer(() => Claims.GetValueOrDefault(payer, []).Concat(ReadClaims(payer))
+            .Where(claim => names.Contains(claim.Name)).DistinctBy(claim => claim.Name).ToArray(), cancellation);
 
     public async Task<OrderFunds> GetOrderFunds(Hash256 payer, UInt128[] names, CancellationToken cancellation = default) =>
         new(await GetAvailable(payer, cancellation), await FindClaims(payer, names, cancellation));
@@ -148,4 +149,19 @@ internal sealed partial class FakeNode
         var isBest = known.Height < _best.Count && _best[known.Height] == hash;
         return new FoundBlock(hash, known.Height, new ChainWork(known.Height + 1), isBest, known.Block, isBest ? Confirm(known.Height) : null);
     }
+
+    /// <summary>Returns the claims of the transactions in blocks and in the mempool that a payer has signed.</summary>
+    private IEnumerable<FoundClaim> ReadClaims(Hash256 payer) =>
+        from one in _best.Index().SelectMany(
+                at => Block.TryParse(_blocks[at.Item].Block, out var block, out _) ? block.Transactions : [],
+                (at, transaction) => (Transaction: transaction, Height: (int?)at.Index))
+            .Concat(Waiting.Select(transaction => (Transaction: transaction, Height: (int?)null)))
+        let mark = Mark.Of(one.Transaction)
+        where mark is not null && Keys.SignatureCheck.Verifies(new Chain.Rules.SignatureClaim(one.Transaction, 0, payer))
+        select new FoundClaim(mark!.Value.Name, mark.Value.Digest, one.Transaction.Id)
+        {
+            Block = one.Height is { } height
+                ? new(height, _blocks[_best[height]].Block[..BlockHeader.Length], 0, 0, null, Confirm(height))
+                : null,
+        };
 }

@@ -457,7 +457,8 @@ internal sealed class PaidChain
                let received = one.Transaction.Outputs.Where(output => output.Address == _address).Aggregate(0ul, (sum, output) => sum + output.Amount)
                where received > 0
                orderby one.Place.Height descending, one.Place.Position descending
-               select new AddressPayment(one.Transaction.Id, one.Place, received, 0, 0) { Other = TestBlocks.Alice },
+               let time = TestBlocks.Genesis.Header.Timestamp + (60 * (uint)one.Place.Height)
+               select new AddressPayment(one.Transaction.Id, one.Place, received, 0, time) { Other = TestBlocks.Alice },
         ];
     }
 }

@@ -14,25 +14,22 @@ namespace BloomCoin.Client.Tests.Payments;
 /// <summary>Runs the scenarios of all wallets through the Orleans client's interfaces.</summary>
 public sealed class WalletScenarioTests
 {
-    public static TheoryData<string> Names => [.. PayingScenario.Names];
+    public static TheoryData<string> Names => [.. OrderScenario.Names];
 
     [Theory, MemberData(nameof(Names))]
     public async Task An_order_is_paid_at_most_once(string name)
     {
         using var key = TestBlocks.VectorKey(0);
-        var scenario = new PayingScenario(name);
+        var payee = new Payee(TestBlocks.Bob, 100);
+        var scenario = new OrderScenario(name, key.Address, payee.Address, payee.Amount);
         var node = Interceptor.Of<IWalletNode>(   // a scenario answers only polls
             new OrleansWalletNode(new ScenarioNode(scenario, key.Address).CreateClient()),
             (method, _) => method == nameof(IWalletNode.WaitUntilFinal) ? Task.FromResult(false) : null);
-        using var wallet = new BloomWallet(node, key, new MemoryJournal()) { Time = new SkippingTime() };
+        using var wallet = new BloomWallet(node, key) { Time = new SkippingTime(), Random = new Random(1) };
 
-        var failure = await Record.ExceptionAsync(() => wallet.Pay("order 1", new Payee(TestBlocks.Bob, 100)));
-
-        var result = failure is null ? "final"
-            : Assert.IsType<PaymentException>(failure).Failure == PaymentFailure.Refused ? "refused" : "undecided";
-        Assert.Equal(scenario.Result, result);
+        Assert.Equal(scenario.Result, await ScenarioRun.End(wallet, scenario, payee));
         Assert.Empty(scenario.Faults);
-        Assert.Equal((scenario.Transactions, result == "final"), (scenario.Txids.Count, scenario.IsFinal));
+        Assert.Equal(scenario.Result is not ("refused" or "undecided"), scenario.IsFinal);
     }
 
     /// <summary>Passes the calls of an interface on, except those for which a function has an answer.</summary>
@@ -53,37 +50,40 @@ public sealed class WalletScenarioTests
     }
 
     /// <summary>Turns the scenario's answers into the verdicts and failures of the grains.</summary>
-    private sealed class ScenarioNode(PayingScenario scenario, Hash256 payer)
+    private sealed class ScenarioNode(OrderScenario scenario, Hash256 payer)
     {
-        private const int Height = 7;
-
         private readonly FakeNode _node = new([.. TestBlocks.Chain(10).Select(block => block.Bytes.ToArray())]);
-        private readonly Dictionary<Hash256, Transaction> _submitted = [];
-
-        /// <summary>The answer to the last look-up, which the client reads in several calls.</summary>
-        private FoundTransactionFacts? _found;
 
         public IBloomClient CreateClient()
         {
-            _node.Own(payer, 1000);
             var parts = new Dictionary<string, object>(StringComparer.Ordinal)
             {
                 ["get_Transactions"] = Interceptor.Of<ITransactionsClient>(_node, (_, args) => Submit((TransactionBatch)args[0]!)),
-                ["get_Mempool"] = Interceptor.Of<IMempoolClient>(_node, (method, args) => method switch
+                ["get_Mempool"] = Interceptor.Of<IMempoolClient>(_node, (method, args) =>
+                    method == nameof(IMempoolClient.Find) ? Read(((IReadOnlyList<Hash256>)args[0]!)[0]) : null),
+                ["get_Ledger"] = Interceptor.Of<ILedgerClient>(_node, (method, args) => method switch
                 {
-                    nameof(IMempoolClient.Find) => FindPending(((IReadOnlyList<Hash256>)args[0]!)[0]),
-                    nameof(IMempoolClient.FindContested) => Task.FromResult<bool[]>([_found!.Contested == true]),
+                    nameof(ILedgerClient.FindClaims) => FindClaims((UInt128[])args[1]!),
+                    nameof(ILedgerClient.GetOrderFunds) => GetFunds((UInt128[])args[1]!),
                     _ => null,
                 }),
-                ["get_Chain"] = Interceptor.Of<IChainClient>(_node, (method, args) =>
-                    method == nameof(IChainClient.FindTransaction) && _submitted.ContainsKey((Hash256)args[0]!)
-                        ? Task.FromResult(FindInBlock())
-                        : null),
             };
             return Interceptor.Of<IBloomClient>(_node, (method, _) => parts.GetValueOrDefault(method));
         }
 
-        private static Exception Failure(ScenarioAnswer answer) => answer.Status switch
+        private static FoundClaim Convert(ClaimFacts claim) => new(
+            Mark.ReadHalf(System.Convert.FromHexString(claim.Name)), Mark.ReadHalf(System.Convert.FromHexString(claim.Digest)),
+            Hash256.Parse(claim.Txid))
+        {
+            Block = claim.Block is { } block
+                ? new(block.Height, TestBlocks.Genesis.Bytes[..BlockHeader.Length].ToArray(), 0, 0, null, new(block.IsFinal() ? 2 : 1, 3))
+                : null,
+        };
+
+        private static AvailableOutput Convert(AvailableOutputFacts coin) =>
+            new(Wallet.Paying.Funds.Convert(coin).Output, coin.Amount, coin.Pending);
+
+        private static Exception Failure(OrderAnswer answer) => answer.Status switch
         {
             403 => new UnauthorizedAccessException("this needs the right to pay"),
             429 => new Orleans.Runtime.LimitExceededException("too many calls"),
@@ -91,43 +91,44 @@ public sealed class WalletScenarioTests
             _ => new TimeoutException(),
         };
 
-        private void SetFinality(BlockPlaceFacts? block) => _node.Confirm = _ => new(block?.IsFinal() == true ? 2 : 1, 3);
+        private async Task<byte[]> Get(string route)
+        {
+            await Task.Yield();
+            var answer = scenario.Answer("GET", $"/api/v1/{route}", body: null)!;
+            return answer.Status == 200 ? answer.Body : throw Failure(answer);
+        }
+
+        private Task<byte[]> LookUp(string route, UInt128[] names) =>
+            Get($"addresses/{payer}/{route}?names={string.Join(',', names.Select(Mark.ToText))}");
+
+        private async Task<FoundClaim[]> FindClaims(UInt128[] names) =>
+            [.. JsonSerializer.Deserialize(await LookUp("claims", names), ApiJson.Default.ClaimsFacts)!.Claims.Select(Convert)];
+
+        private async Task<OrderFunds> GetFunds(UInt128[] names)
+        {
+            var facts = JsonSerializer.Deserialize(await LookUp("available", names), ApiJson.Default.AvailableFacts)!;
+            var claims = facts.Claims ?? throw new OrleansException("this silo lacks the method");
+            return new(new(facts.Height, facts.Available, 0, 0, [.. facts.Outputs.Select(Convert)]), [.. claims.Select(Convert)])
+            {
+                MustSpend = facts.MustSpend is { } oldest ? Convert(oldest) : null,
+                MustWait = facts.MustWait == true,
+            };
+        }
+
+        private async Task<TransactionAnswer> Read(Hash256 txid) =>
+            new(TransactionBatch.Of([await Get($"transactions/{txid}/raw")]), 1, []);
 
         private async Task<SubmitReport> Submit(TransactionBatch batch)
         {
             await Task.Yield();
             if (batch.Split() is not [var bytes]) return new([]);
             Assert.True(Transaction.TryParse(bytes, out var transaction, out _));
-            _submitted[transaction.Id] = transaction;
-            var answer = scenario.Submit($"{transaction.Id}");
+            var answer = scenario.Answer("POST", "/api/v1/transactions", $$"""{"hex": "{{System.Convert.ToHexString(bytes.Span)}}"}""")!;
             if (answer.Status == 200) return new([new(transaction.Id, SubmitOutcome.Accepted, 0, "")]);
             if (answer.Status != 422) throw Failure(answer);
             var problem = JsonSerializer.Deserialize(answer.Body, ApiJson.Default.ProblemFacts)!;
-            SetFinality(problem.Rival);
             var outcome = Enum.Parse<SubmitOutcome>(problem.Outcome!);
             return new([new(transaction.Id, outcome, problem.Rule ?? 0, problem.Detail!) { RivalHeight = problem.Rival?.Height }]);
-        }
-
-        private async Task<TransactionAnswer> FindPending(Hash256 txid)
-        {
-            await Task.Yield();
-            _found = null;
-            if (_submitted.ContainsKey(txid) && scenario.Find($"{txid}") is { Status: not 404 } answer)
-            {
-                _found = answer.Status == 200
-                    ? JsonSerializer.Deserialize(answer.Body, ApiJson.Default.FoundTransactionFacts)
-                    : throw Failure(answer);
-            }
-
-            return new(TransactionBatch.Of(_found is { Block: null } ? [_submitted[txid].Bytes] : []), 1, []);
-        }
-
-        private FoundTransaction? FindInBlock()
-        {
-            if (_found?.Block is not { } block) return null;
-            SetFinality(block);
-            var header = TestBlocks.Genesis.Bytes[..BlockHeader.Length].ToArray();
-            return new(_submitted[Hash256.Parse(_found.Transaction.Txid)].Bytes.ToArray(), Height, header, _node.Confirm(Height));
         }
     }
 }

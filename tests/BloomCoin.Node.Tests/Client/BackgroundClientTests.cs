@@ -69,7 +69,7 @@ public sealed class BackgroundClientTests : IDisposable
             Services = services => services.AddOrleans(silo => silo.AddActivityPropagation()),   // as with a collector
         });
         using var host = await StartApplication(node.Ports);
-        using var wallet = host.Services.GetRequiredService<IBloomClient>().OpenWallet(_network.Keys[0], new MemoryJournal());
+        using var wallet = host.Services.GetRequiredService<IBloomClient>().OpenWallet(_network.Keys[0]);
 
         using (new Activity("request").SetParentId(trace, ActivitySpanId.CreateRandom(), ActivityTraceFlags.Recorded).Start())
             await wallet.Pay("traced", new Payee(_network.Keys[0].Address, 1)).WaitAsync(Eventually.Limit);

@@ -68,12 +68,10 @@ public sealed class ClientRightsTests(ClientRightsTests.Sealer sealer) : IClassF
     {
         await using ConnectedClient reader = await sealer.Connect(), shop = await sealer.Connect(Shop);
         using var payee = PrivateKey.Generate();
-        var journal = new MemoryJournal();
-        using BloomWallet refused = reader.Node.OpenWallet(sealer.Key, journal), allowed = shop.Node.OpenWallet(sealer.Key, journal);
+        using BloomWallet refused = reader.Node.OpenWallet(sealer.Key), allowed = shop.Node.OpenWallet(sealer.Key);
 
         var refusal = await Assert.ThrowsAsync<PaymentException>(() => Pay(refused));
         Assert.Equal((PaymentFailure.Refused, true), (refusal.Failure, refusal.IsForbidden));
-        Assert.Empty(await journal.Read("order", CancellationToken.None));
         await Pay(allowed);
 
         Assert.Contains("needs the right to pay", refusal.Message, StringComparison.Ordinal);

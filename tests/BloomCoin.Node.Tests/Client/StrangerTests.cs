@@ -53,7 +53,7 @@ public sealed class StrangerTests(PostgreSqlServer server)
         var management = client.Grains.GetGrain<IManagementGrain>(0);
         await Assert.ThrowsAsync<UnauthorizedAccessException>(() => management.ForceActivationCollection(TimeSpan.Zero));
         Assert.Single(await client.Node.Silos.List());
-        using var wallet = client.Node.OpenWallet(network.Keys[0], new MemoryJournal());
+        using var wallet = client.Node.OpenWallet(network.Keys[0]);
         await wallet.Pay("order", new Payee(network.Keys[0].Address, 5000)).WaitAsync(Eventually.Limit);
     }
 

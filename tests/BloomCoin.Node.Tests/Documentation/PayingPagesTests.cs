@@ -31,7 +31,7 @@ public sealed class PayingPagesTests(PayingPagesTests.VotingNode shared) : IClas
     }
 
     [Theory, InlineData(false), InlineData(true)]
-    public async Task One_library_pays_and_the_other_continues_its_journal_and_both_return_a_valid_receipt(bool beginsWithOrleans)
+    public async Task One_library_pays_and_the_other_repeats_the_id_and_both_return_a_valid_receipt(bool beginsWithOrleans)
     {
         await using var client = await Bloom.Connect(shared.Node);
         var refund = new Payee(_other.Address, 150_000_000, "Refund of INV-42");
@@ -47,28 +47,42 @@ public sealed class PayingPagesTests(PayingPagesTests.VotingNode shared) : IClas
             Assert.Equal(refund, proof.Payees[0]);
         }
 
-        using var payee = client.Node.OpenWallet(_other, new MemoryJournal());
+        using var payee = client.Node.OpenWallet(_other);
         var payment = await payee.Follow("0").FirstAsync().AsTask().WaitAsync(Eventually.Limit);
-        Assert.Equal(($"{first.Parts[0].Transaction.Id}:0", Treasury.Address.ToString()), (payment.Output, payment.Payer));
+        Assert.Equal(($"{first.Parts[0].Transaction.Id}:1", Treasury.Address.ToString()), (payment.Output, payment.Payer));
+        Assert.Equal(first.Parts[0].Block!.Time, payment.Time);
 
         async Task<Payout> Pay(bool usesOrleans)
         {
             using var api = new NodeApi(Url);
-            var journal = new FileJournal(PathOf("journal"));
-            using var wallet = usesOrleans ? client.Node.OpenWallet(Treasury, journal) : new BloomWallet(api, Treasury, journal);
-            return await wallet.Pay("refund-42", refund).WaitAsync(Eventually.Limit);
+            using var wallet = usesOrleans ? client.Node.OpenWallet(Treasury) : new BloomWallet(api, Treasury);
+            return await wallet.Pay($"refund to {_other.Address}", refund).WaitAsync(Eventually.Limit);
         }
     }
 
     [Fact]
-    public async Task Through_Orleans_too_a_new_journal_is_announced_if_its_key_has_paid()
+    public async Task A_key_that_replaces_another_one_as_the_page_says_pays_none_of_its_ids_again_and_cancels_others()
     {
-        await using var client = await Bloom.Connect(shared.Node);
-        using (var first = client.Node.OpenWallet(Treasury, new MemoryJournal())) await first.Pay("a", new Payee(_other.Address, 1));
-        var notes = new List<string>();
-        using var wallet = client.Node.OpenWallet(Treasury, new FileJournal(PathOf("journal")), notes.Add);
-        await wallet.Pay("b", new Payee(_other.Address, 1));
-        Assert.Contains("is new, but this key has paid before", notes[0], StringComparison.Ordinal);
+        using PrivateKey old = PrivateKey.Generate(), next = PrivateKey.Generate();
+        KeyFile.Create(PathOf("old.key"), old);
+        KeyFile.Create(PathOf("new.key"), next);
+        await Run(0, "pay", shared.Network.KeyPath(0), PathOf("old.key"), "5");
+        await Run(0, "pay", PathOf("old.key"), $"{_other.Address}", "1", "--id", "a");
+        for (var repeat = 0; repeat < 2; repeat++) await Run(0, "pay", PathOf("old.key"), PathOf("new.key"), "all", "--id", "move");
+
+        await Run(0, "pay", PathOf("new.key"), $"{_other.Address}", "1", "--id", "a");
+        await Run(0, "order", PathOf("new.key"), "a");
+        await Run(1, "cancel", PathOf("new.key"), "a");
+        await Run(0, "cancel", PathOf("new.key"), "b");
+        await Run(1, "pay", PathOf("new.key"), $"{_other.Address}", "1", "--id", "b");
+        using var api = new NodeApi(Url);
+        Assert.Equal(Coin, await BalanceOf(api, _other.Address));
+
+        async Task Run(int expected, params string[] command)
+        {
+            var (code, lines) = await Bloom.Run(shared.Node, command);
+            Assert.True(code == expected, lines);
+        }
     }
 
     [Fact]
@@ -89,7 +103,7 @@ public sealed class PayingPagesTests(PayingPagesTests.VotingNode shared) : IClas
     public async Task The_receipt_that_bloom_prints_is_verified_without_a_node()
     {
         string[] pay = ["pay", shared.Network.KeyPath(0), _other.Address.ToString(), "2.5", "--reference", "INV-7", "--id", "seven"];
-        var (code, paid) = await Bloom.Run(shared.Node, [.. pay, "--journal", PathOf("journal")]);
+        var (code, paid) = await Bloom.Run(shared.Node, pay);
         Assert.True(code == 0, paid);
         var txid = paid.Split('\n')[0].Split(' ')[^1];
         await File.WriteAllTextAsync(PathOf("receipt.json"), (await Bloom.Run(shared.Node, "receipt", txid)).Line);
@@ -117,8 +131,7 @@ public sealed class PayingPagesTests(PayingPagesTests.VotingNode shared) : IClas
         }
     }
 
-    private static async Task<ulong> BalanceOf(NodeApi api, Hash256 address) =>
-        (await api.Get($"addresses/{address}", ApiJson.Default.BalanceFacts, CancellationToken.None)).Total;
+    private static async Task<ulong> BalanceOf(NodeApi api, Hash256 address) => (await api.GetBalance(address)).Total;
 
     private string PathOf(string name) => Path.Combine(_folder, name);
 
@@ -134,7 +147,7 @@ public sealed class PayingPagesTests(PayingPagesTests.VotingNode shared) : IClas
         public async ValueTask InitializeAsync()
         {
             await File.WriteAllTextAsync(
-                Network.Network, (Network.Definition with { Quorum = 1, FeeRate = FeeRate, IdleTime = 300 }).ToJson());
+                Network.Network, (Network.Definition with { Quorum = 1, FeeRate = FeeRate, IdleTime = 300, HasClaims = true }).ToJson());
             Node = await HostedNode.Start(Network.Sealer(0, _store, roundsPerSecond: 1000));
         }
 

@@ -25,7 +25,8 @@ public sealed class ServicePageTests(PostgreSqlServer server, BuiltService servi
     [Fact]
     public async Task Two_replicas_pay_and_book_200_orders_once_each_while_the_whole_cluster_is_restarted()
     {
-        using var network = new OwnNetwork(sealers: 1, allocation: 1_000_000_000, change: definition => definition with { Quorum = 1 });
+        using var network = new OwnNetwork(
+            sealers: 1, allocation: 1_000_000_000, change: plain => plain with { Quorum = 1, HasClaims = true });
         using var account = PrivateKey.Generate();
         var (own, chain) = (await server.CreateDatabase(), await server.CreateDatabase());
         await using var database = NpgsqlDataSource.Create(own);
@@ -56,7 +57,7 @@ public sealed class ServicePageTests(PostgreSqlServer server, BuiltService servi
         await Eventually.True("all orders are paid and booked", async () =>
         {
             Assert.All([first, replacement], replica => Assert.False(replica.HasExited, replica.Everything));
-            return await Count("outbox JOIN books ON output = txid || ':0' AND reference = id") == Orders;
+            return await Count("outbox JOIN books ON output = txid || ':1' AND reference = id") == Orders;
         });
         Assert.Equal(Orders, await Count("books"));
         foreach (var url in urls)
@@ -88,7 +89,8 @@ public sealed class ServicePageTests(PostgreSqlServer server, BuiltService servi
     {
         const int Sealer = 0, Reader = 1, Half = 10;
         await using var pair = await SynchronousPair.Start();
-        await using var network = new RelayedNetwork(nodes: 2, plain => plain with { Sealers = [plain.Sealers[Sealer]], Quorum = 1 });
+        await using var network = new RelayedNetwork(
+            nodes: 2, plain => plain with { Sealers = [plain.Sealers[Sealer]], Quorum = 1, HasClaims = true });
         await network.Start(Sealer);
         network[Reader] = await HostedNode.Start(network.SettingsOf(Reader) with
         {
@@ -109,21 +111,19 @@ public sealed class ServicePageTests(PostgreSqlServer server, BuiltService servi
         await AwaitPaid(old, Half);
         await second.Line("Application started");
 
-        // The standby falls behind. Entries of the journal and a booking remain on the primary alone.
+        // The standby falls behind. Paid orders and a booking remain on the primary alone.
         pair.SetLink(isUp: false);
         await Sql.Run(old, "SET synchronous_commit = local; UPDATE outbox SET due = now() WHERE txid IS NULL");
         var gift = await Bloom.Run(network[Sealer], "pay", network.Files.KeyPath(Sealer), $"{account.Address}", "0.001");
         Assert.True(gift.Code == 0, gift.Line);
         await pair.CancelWaitsUntil("the primary has more than the standby", async () =>
-            await Count(old, "books WHERE reference IS NULL") == 1 && await Count(old, "payment_journal WHERE number = 0") > Half
-            && (first.Says("no synchronous standby") || second.Says("no synchronous standby")));
+            await Count(old, "books WHERE reference IS NULL") == 1 && await Count(old, "outbox WHERE txid IS NOT NULL") > Half);
 
         network.Links.Single().Set(isUp: false);
         await pair.FailOver();
-        await Sql.Run(promoted, "UPDATE outbox SET due = now(); CREATE TABLE failover AS SELECT now() AS ended");
-        await Eventually.True("the other orders are overdue, so that both replicas may take them", async () =>
-            await Count(promoted, "failover WHERE now() > ended + '12 s'") == 1);
         Assert.Equal(Half, await Count(promoted, "outbox WHERE txid IS NULL"));
+        await Sql.Run(promoted, "UPDATE outbox SET due = now()");
+        await Eventually.True("a replica has taken the orders again", async () => await Count(promoted, "outbox WHERE due > now()") > 0);
         network.Links.Single().Set(isUp: true);
 
         await AwaitPaid(promoted, 2 * Half);
@@ -146,53 +146,65 @@ public sealed class ServicePageTests(PostgreSqlServer server, BuiltService servi
         Task AwaitPaid(string database, int orders) => Eventually.True($"{orders} orders are paid and booked", async () =>
         {
             Assert.All([first, second], replica => Assert.False(replica.HasExited, replica.Everything));
-            return await Count(database, "outbox JOIN books ON output = txid || ':0' AND reference = id") == orders;
+            return await Count(database, "outbox JOIN books ON output = txid || ':1' AND reference = id") == orders;
         });
 
         static async Task<long> Count(string database, string rows) => (long)(await Sql.Run(database, $"SELECT count(*) FROM {rows}"))!;
     }
 
-    [Fact]
-    public async Task After_a_restore_of_its_database_the_steps_of_the_manual_let_it_pay_each_order_once()
+    [Fact]   // the network lacks the order 3 and its booking, as after its restore, and the database lacks the order 2
+    public async Task After_a_restore_the_steps_of_the_manual_pay_each_order_once_and_name_the_lost_booking()
     {
-        await using var scene = new RestoredJournal();
+        await using var scene = new PayingKey();
         await scene.Start();
         var own = await server.CreateDatabase();
-        await Sql.Run(own, $"{BuiltService.Tables} {Enter(1)}");
-        await RunUntilPaid(own);
-        await Sql.Run(own, Enter(2, 3));
-        await Eventually.True("the service's sessions have ended", async () => await Sql.Run(
-            own, "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND backend_type = 'client backend'") is 1L);
-        var restored = await server.CopyDatabase(own);
+        await Sql.Run(own, $"{BuiltService.Tables} {Insert([scene.Order(1), scene.Order(2)])}");
+        await RunUntilBooked(2);
+        await Sql.Run(own, $"""
+            DELETE FROM outbox WHERE id = 'INV-2'; {Insert([scene.Order(3)])}; UPDATE outbox SET txid = 'lost' WHERE id = 'INV-3';
+            INSERT INTO books VALUES ('lost:1', 'INV-3', 3)
+            """);
 
-        // The backup has the orders 2 and 3 as open, and lacks order 4. Order 3 reaches only a node that is cut off.
-        await Sql.Run(own, $"DELETE FROM outbox WHERE id = 'INV-3'; {Enter(4)}");
-        await RunUntilPaid(own);
-        var stranded = await scene.Strand(3);
+        var steps = (await File.ReadAllTextAsync(RepositoryFile.Path("docs", "recovery.md"))).Split("## Applications after a restore")[1];
+        await Sql.Run(own, steps.Split("```sql")[1].Split("```")[0] + Insert([scene.Order(2)]));
+        await RunUntilBooked(3);
 
-        Assert.Equal(["INV-1", "INV-2", "INV-4"], await scene.ReadStatement(stranded));
-        var (code, lines) = await scene.Settle(restored);
-        Assert.True(code == 0, lines);
-        await Sql.Run(restored, $"{Enter(4, 5)} ON CONFLICT DO NOTHING");
-        await RunUntilPaid(restored);
+        await scene.AssertPaidOnce(orders: 3);
+        Assert.Equal("lost:1", await Sql.Run(own, "SELECT string_agg(output, ' ') FROM (TABLE old_books EXCEPT TABLE books) AS lost"));
 
-        await scene.AssertPaidOnce(orders: 5);
-        Assert.Equal(scene.Order(4), JsonSerializer.Deserialize<Payee>(
-            (string)(await Sql.Run(restored, "SELECT payee::text FROM outbox WHERE id = 'INV-4'"))!));
-
-        string Enter(params int[] numbers) => Insert(numbers.Select(scene.Order));
-
-        async Task RunUntilPaid(string database)
+        async Task RunUntilBooked(long orders)
         {
-            await using var replica = StartAlone(scene, database);
-            await AwaitEmptyOutbox(replica, database);
+            await using var replica = StartAlone(scene, own);
+            await AwaitEmptyOutbox(replica, own);
+            await Eventually.True("all orders are booked", async () => orders.Equals(await Sql.Run(own, "SELECT count(*) FROM books")));
         }
+    }
+
+    [Fact]   // a lock in the database keeps the first order from ending
+    public async Task One_slow_order_holds_up_no_others()
+    {
+        await using var scene = new PayingKey();
+        await scene.Start();
+        var own = await server.CreateDatabase();
+        await Sql.Run(own, $"""
+            {BuiltService.Tables} {Insert([scene.Order(1)])};
+            CREATE FUNCTION hang() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_advisory_xact_lock(1); RETURN NEW; END';
+            CREATE TRIGGER hang BEFORE UPDATE OF txid ON outbox FOR EACH ROW WHEN (NEW.id = 'INV-1') EXECUTE FUNCTION hang()
+            """);
+        await using var holder = NpgsqlDataSource.Create(own);
+        await using (var hold = holder.CreateCommand("SELECT pg_advisory_lock(1)")) await hold.ExecuteNonQueryAsync();
+        await using var replica = StartAlone(scene, $"{own};Command Timeout=0");
+        await Eventually.True("the first order is booked", async () => await Sql.Run(own, "SELECT count(*) FROM books") is 1L);
+
+        await Sql.Run(own, Insert([scene.Order(2)]));
+        await Eventually.True("only the first order is open", async () =>
+            await Sql.Run(own, "SELECT string_agg(id, ' ') FROM outbox WHERE txid IS NULL") is "INV-1");
     }
 
     [Fact, Trait("Needs", "PgBouncer")]
     public async Task Behind_a_pooler_it_waits_while_its_database_is_down()
     {
-        await using var scene = new RestoredJournal();
+        await using var scene = new PayingKey();
         await scene.Start();
         var own = await server.CreateDatabase();
         await Sql.Run(own, $"{BuiltService.Tables} {Insert([scene.Order(1)])}");
@@ -211,7 +223,7 @@ public sealed class ServicePageTests(PostgreSqlServer server, BuiltService servi
     [Fact]
     public async Task It_stores_its_network_and_neither_pays_nor_books_at_a_node_of_another_one()
     {
-        await using var scene = new RestoredJournal();
+        await using var scene = new PayingKey();
         await scene.Start();
         var own = await server.CreateDatabase();
         await Sql.Run(own, $"{BuiltService.Tables} {Insert([scene.Order(1)])}");
@@ -235,7 +247,7 @@ public sealed class ServicePageTests(PostgreSqlServer server, BuiltService servi
     private static string Insert(IEnumerable<Payee> payees) => "INSERT INTO outbox (id, payee) VALUES "
         + string.Join(',', payees.Select(payee => $"('{payee.Reference}', '{JsonSerializer.Serialize(payee)}')"));
 
-    private ChildProcess StartAlone(RestoredJournal scene, string database) => service.Start(
+    private ChildProcess StartAlone(PayingKey scene, string database) => service.Start(
         "--urls=http://127.0.0.1:0", $"--Database={database}", $"--Key={scene.KeyPath}", $"--Account={scene.Account}",
         $"--Bloom:Client:Gateways:0={scene.Node.Ports.ClientAddress}");
 

@@ -50,14 +50,14 @@ public sealed class ShopTests(ShopNode network)
         const int AtOnce = 4;
         if (!File.Exists("/usr/bin/strace")) Assert.Skip(MissingTool.SkipReason("strace is not installed"));
         using var node = new NodeApi(Browser.At(network.Node));
-        using var customer = new BloomWallet(node, network.TreasuryKey, new MemoryJournal());
+        using var customer = new BloomWallet(node, network.TreasuryKey);
         var survived = await Task.WhenAll(Enumerable.Range(1, AtOnce).Select(async effect =>
         {
             while (await Buy(customer, effect)) effect += AtOnce;
             return effect;
         }));
         Report.Line($"killed after each of the first {survived.Min() - 1} effects");
-        Assert.True(survived.Min() > 20, $"four files, a journal's entry and their requests need more than {survived.Min() - 1} effects");
+        Assert.True(survived.Min() > 15, $"four files and their requests need more than {survived.Min() - 1} effects");
     }
 
     [Theory, InlineData("Shop__Network"), InlineData("BLOOM_GENESIS")]

@@ -70,7 +70,7 @@ public sealed class AgentCommandTests : IAsyncLifetime
             string[] pay = ["pay", _files.KeyPath(0), .. order, "--wait"];
             _agent.Lock();
             var (code, lines) = await Bloom.Run(node, pay);
-            Assert.Matches(@"bloom: cannot sign \d+ bytes: .* is locked.*; (nothing was paid|the same command pays nobody twice)$", lines);
+            Assert.Matches(@"bloom: cannot sign \d+ bytes: .* is locked.*; .*command.* pays nobody twice$", lines);
             _agent.Unlock();
             Assert.Equal((2, 0), (code, (await Bloom.Run(node, pay)).Code));
         }

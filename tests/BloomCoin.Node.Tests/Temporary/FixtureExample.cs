@@ -14,12 +14,17 @@ public sealed class BloomNode : IAsyncLifetime
 
     public Uri Url { get; private set; } = null!;
 
+    public string Gateway { get; private set; } = null!;
+
+    public string KeyFile { get; private set; } = null!;
+
     public PrivateKey Funded { get; private set; } = null!;
 
     public async ValueTask InitializeAsync()
     {
         var facts = JsonNode.Parse(await _node.StandardOutput.ReadLineAsync() ?? throw new IOException("the node did not start"))!;
         Url = new Uri((string)facts["http"]!);
+        (Gateway, KeyFile) = ((string)facts["client"]!, (string)facts["keyFile"]!);
         Funded = PrivateKey.FromSeed(Convert.FromHexString((string)facts["key"]!));
     }
 
@@ -38,7 +43,7 @@ public sealed class Refunds(BloomNode bloom) : IClassFixture<BloomNode>
     {
         using var customer = PrivateKey.Generate();
         using var node = new NodeApi(bloom.Url);
-        using var wallet = new BloomWallet(node, bloom.Funded, new MemoryJournal());
+        using var wallet = new BloomWallet(node, bloom.Funded);
         var refund = new Payee(customer.Address, 150_000_000, "Refund of INV-42");
         Assert.False((await wallet.Pay("refund-42", refund, TestContext.Current.CancellationToken)).IsRepeated);
         Assert.True((await wallet.Pay("refund-42", refund, TestContext.Current.CancellationToken)).IsRepeated);

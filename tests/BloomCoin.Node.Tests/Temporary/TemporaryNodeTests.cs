@@ -36,7 +36,7 @@ public sealed class TemporaryNodeTests : IDisposable
             Assert.Equal((ulong)facts["balance"]!, funds.Total);
 
             using var api = new NodeApi(new Uri(http));
-            using var wallet = new BloomWallet(api, key, new MemoryJournal());
+            using var wallet = new BloomWallet(api, key);
             using var payee = PrivateKey.Generate();
             for (var number = 0; number < Payments; number++)
             {

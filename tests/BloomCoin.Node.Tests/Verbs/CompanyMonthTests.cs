@@ -77,7 +77,7 @@ public sealed class CompanyMonthTests : IDisposable
         // The books begin with all coins. What the treasury has not paid is still there, and the sealers have the fees.
         const decimal Wages = (500 * 1000.01m) + 1000;
         var amounts = (await ReadBooks(node, treasury)).ConvertAll(cells => decimal.Parse(cells[^2], CultureInfo.InvariantCulture));
-        Assert.Equal([-Wages - fee, 1_000_000], amounts);
+        Assert.Equal((-Wages - fee, 1_000_000m), (amounts[..^1].Sum(), amounts[^1]));   // the wages need several transactions
         Assert.Equal(amounts.Sum(), (await VerbOutput.Json(node, "balance", treasury)).GetProperty("total").GetUInt64() / 1e8m);
         Assert.Equal(Coins, (await client.Node.Ledger.GetSupply()).Total);
 

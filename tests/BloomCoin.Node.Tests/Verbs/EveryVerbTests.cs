@@ -52,6 +52,7 @@ public sealed class EveryVerbTests(PostgreSqlServer server)
             new("watch", ["--for", "2s"]) { HasJson = true }, new("top", ["--count", "2"]) { HasJson = true }, new("events", ["--count", "1"]) { HasJson = true },
             new("keygen", [key]), new("address", [key]) { HasJson = true }, new("request", [key, "1"]) { HasJson = true },
             new("pay", [key, Address, "1", "--dry-run"], 1), new("send", ["00"], 1),
+            new("order", [key, "x"], 1), new("cancel", [key, "x"], 2),
             new("receipt", [reward], 0, 1) { HasJson = true }, new("verify", [key, "devnet"], 2),
             new("export", [blocks]), new("import", [blocks]), new("backup", [blocks + ".backup"], 1) { IsRestricted = true },
             new("nodes", []) { HasJson = true, IsRestricted = true }, new("forget", [Stranger], 1) { IsRestricted = true },

@@ -20,7 +20,7 @@ public sealed class LargeAccountTests
         using var network = new OwnNetwork(sealers: 1, allocation: 2000 * Constants.UnitsPerBloom);
         await using var node = await HostedNode.Start(network.Sealer(0, store));
         await using var client = await Bloom.Connect(node);
-        using var customers = client.Node.OpenWallet(network.Keys[0], new MemoryJournal());
+        using var customers = client.Node.OpenWallet(network.Keys[0]);
         await customers.Pay("sales", new WalletOrder(Enumerable.Repeat(new Payee(shop.Address, Constants.UnitsPerBloom), 1200)));
         var key = Path.Combine(store.Directory, "shop.key");
         KeyFile.Create(key, shop);

@@ -22,6 +22,14 @@ internal sealed class Payer
 
     public Task<IReadOnlyDictionary<string, string>> Pay(params string[] options) => VerbOutput.Facts(_node, Words(options));
 
+    /// <summary>Pays without an id. On mainnet, a second order would wait for the block of the first.</summary>
+    public async Task<IReadOnlyDictionary<string, string>> SignAndSend(params string[] options)
+    {
+        var signed = await Pay([.. options, "--dry-run"]);
+        await VerbOutput.Facts(_node, "send", signed["raw"]);
+        return signed;
+    }
+
     public Task<(int Code, string Line)> Try(params string[] options) => Bloom.Run(_node, Words(options));
 
     private string[] Words(string[] options) => ["pay", _file, _recipient.ToString(), "--no-wait", .. options];

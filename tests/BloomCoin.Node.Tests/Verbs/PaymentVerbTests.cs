@@ -16,8 +16,8 @@ public sealed class PaymentVerbTests
         var payer = new Payer(node, Path.Combine(store.Directory, "my.key"));
 
         var first = await payer.Pay("1.5", "--fee-rate", "2");
-        Assert.Equal(("1.50000000 BLOOM", "0.00000392 BLOOM", "1"), (first["amount"], first["fee"], first["inputs"]));
-        var second = await payer.Pay("1000", "--fee", "1000");   // spends many outputs, but none of the first payment
+        Assert.Equal(("1.50000000 BLOOM", "0.00000472 BLOOM", "1"), (first["amount"], first["fee"], first["inputs"]));
+        var second = await payer.SignAndSend("1000", "--fee", "1000");   // spends many outputs, but none of the first
         Assert.Equal("0.00001000 BLOOM", second["fee"]);
         await CheckRefusals(node, payer);
         await CheckMempool(node, first["txid"], second["txid"]);
@@ -50,6 +50,6 @@ public sealed class PaymentVerbTests
         var mempool = await VerbOutput.Json(node, "mempool");
         var fees = mempool.GetProperty("transactions").EnumerateArray()
             .ToDictionary(waiting => waiting.GetProperty("txid").GetString()!, waiting => waiting.GetProperty("fee").GetUInt64());
-        Assert.Equal((3, 392ul, 1000ul), (fees.Count, fees[first], fees[second]));
+        Assert.Equal((3, 472ul, 1000ul), (fees.Count, fees[first], fees[second]));
     }
 }

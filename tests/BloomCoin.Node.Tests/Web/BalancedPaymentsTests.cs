@@ -25,7 +25,7 @@ public sealed class BalancedPaymentsTests(ITestOutputHelper output)
         using var node = new NodeApi(network.Address, NodeProcess.Token, TimeProvider.System);
         var (definition, _) = NetworkName.Read(network.Sealers.Files.Network);
         var notes = new ConcurrentQueue<string>();
-        using var wallet = new BloomWallet(node, network.Payer, new FileJournal($"{network.PayerFile}.journal")) { OnNote = notes.Enqueue };
+        using var wallet = new BloomWallet(node, network.Payer) { OnNote = notes.Enqueue };
         using PrivateKey customer = PrivateKey.Generate(), supplier = PrivateKey.Generate(), staff = PrivateKey.Generate();
 
         var watch = Stopwatch.StartNew();
@@ -52,7 +52,7 @@ public sealed class BalancedPaymentsTests(ITestOutputHelper output)
                 count * (count + 1) / 2, (await node.Get($"addresses/{key.Address}", ApiJson.Default.BalanceFacts, default)).Total));
         }
 
-        Assert.DoesNotContain(notes, note => note.Contains("the same coins", StringComparison.Ordinal));
+        Assert.DoesNotContain(notes, note => note.Contains("spent by", StringComparison.Ordinal));
 
         IEnumerable<Payee> Prove(Payout payout) => payout.Parts.SelectMany(part =>
         {
@@ -75,7 +75,7 @@ public sealed class BalancedPaymentsTests(ITestOutputHelper output)
         await using ConnectedClient first = await Connect(0), second = await Connect(1), last = await Connect(BalancedNetwork.Last);
         var node = DispatchProxy.Create<IWalletNode, RoundRobin>();
         ((RoundRobin)node).Nodes = [.. new[] { first, second, last }.Select(client => new OrleansWalletNode(client.Node))];
-        using var wallet = new BloomWallet(node, network.Payer, new MemoryJournal());
+        using var wallet = new BloomWallet(node, network.Payer);
         await PayAndSend(wallet, network, orders: 100);
 
         Task<ConnectedClient> Connect(int number) => ConnectedClient.With(
@@ -96,7 +96,7 @@ public sealed class BalancedPaymentsTests(ITestOutputHelper output)
         {
             OnNote = notes.Enqueue,
         };
-        using var wallet = new BloomWallet(api, network.Payer, new MemoryJournal());
+        using var wallet = new BloomWallet(api, network.Payer);
         await PayAndSend(wallet, network, orders: 20);
         Assert.Contains(notes, note => note.Contains($"{status}", StringComparison.Ordinal));
     }

@@ -133,10 +133,10 @@ public sealed class BehindTests
         await network.Seal(0, later);
         await network.AwaitFinal([0], later);
 
-        // A wallet gives the reader a stored payment that it does not know.
-        var (key, journal) = (network.Files.Keys[0], new MemoryJournal());
+        // A wallet gives the reader a payment for an id that it does not know.
+        var key = network.Files.Keys[0];
         using var sealer = new NodeApi(new Uri($"http://{network[0].Ports.HttpEndpoint}"), token: null, TimeProvider.System);
-        using BloomWallet atSealer = new(sealer, key, journal), atReader = new(api, key, journal);
+        using BloomWallet atSealer = new(sealer, key), atReader = new(api, key);
         var order = new WalletOrder(new Payee(key.Address, 1000));
         await atSealer.Send("order", order, TimeSpan.Zero, limit.Token);
         Assert.False((await atReader.Send("order", order, TimeSpan.Zero, limit.Token)).IsFinal);

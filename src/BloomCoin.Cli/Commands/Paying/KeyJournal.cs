@@ -1,3 +1,4 @@
+using System.CommandLine;
 using BloomCoin.Keys;
 
 namespace BloomCoin.Cli.Commands.Paying;
@@ -26,4 +27,24 @@ internal sealed class KeyJournal(FileJournal own, FileJournal former) : IPayment
 
     private async Task<FileJournal> Choose(string id, CancellationToken cancellation) =>
         (await former.Read(id, cancellation)).Count > 0 ? former : own;
+}
+
+/// <summary>--journal FILE</summary>
+internal sealed class JournalOption : Option<string?>
+{
+    public JournalOption()
+        : base("--journal")
+    {
+        Description = "The file with the ids that were paid without marks. [default: the key file's name and .journal, if that exists]";
+        HelpName = "FILE";
+        Validators.Add(result =>
+        {
+            if (result.Tokens is [{ Value: "" }]) result.AddError("--journal needs a file");
+        });
+    }
+
+    /// <summary>Returns the named journal, or else that of a key file if it exists.</summary>
+    public IPaymentJournal? Open(ParseResult parsed, string? keyFile) => parsed.GetValue(this) is { } named ? new FileJournal(named)
+        : keyFile is not null && KeyJournal.Of(keyFile) is { IsNew: false } beside ? beside
+        : null;
 }

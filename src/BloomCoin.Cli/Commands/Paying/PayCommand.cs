@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using BloomCoin.Chain;
+using BloomCoin.Cli.Commands.Accounts;
 using BloomCoin.Cli.Http;
 using BloomCoin.Keys;
 
@@ -17,12 +18,14 @@ public sealed class PayCommand
         coins becomes final, the command pays again with other coins. It ends with 0 when the payment is final, however long that takes.
         Ctrl+C ends the wait, not the payment.
 
-        In a script, give each payment an --id, and repeat the command until it ends with 0: the same id is never paid twice. If its fee
-        has become too low, it is replaced with the same coins.
+        In a script, give each payment an --id, and repeat the command until it ends with 0: the network pays a key's id once. Without
+        --id, a table and a payment with a reference have an id that is derived from their payees, so they are paid once too. To pay the
+        same again on purpose, add --again 2, the next time --again 3.
 
         With --file, the command pays everybody in a table with the columns address, amount and reference, saved as CSV. It says what it
-        has read, and asks. Nobody is paid while a line has a fault, or while the table can be read in two ways. If the command is
-        interrupted, repeat it: a file beside the table remembers who was paid.
+        has read, and asks. Nobody is paid while a line has a fault, or while the table can be read in two ways.
+
+        With another key file as ADDRESS and the amount all, that key succeeds this one: it pays no id again that this key has paid.
         """;
 
     private const string Example = "bloom pay my.key 5914d7dd76d26e99bc263bc9fa339db314efd7b21db8913d218bbe78e393f4b4 1.5 --id refund-42";
@@ -53,11 +56,14 @@ public sealed class PayCommand
         HelpName = "ID",
     };
 
-    private readonly Option<string?> _journal = new("--journal")
+    private readonly Option<int?> _again = new("--again")
     {
-        Description = "The file that remembers the ids. [default: beside the key file, with its name and .journal]",
-        HelpName = "FILE",
+        Description = "Pay the same id for the Nth time, from 2 on. The same N pays nothing more.",
+        HelpName = "N",
+        CustomParser = result => NumberParser.Parse(result, 2, int.MaxValue),
     };
+
+    private readonly JournalOption _journal = new();
 
     private readonly Option<bool> _dryRun = new("--dry-run")
     {
@@ -92,8 +98,9 @@ public sealed class PayCommand
         var pay = new PayCommand();
         var command = new Verb("pay", Description, Example)
         {
-            pay._keyFile, pay._address, pay._amount, pay._reference, pay._id, pay._journal, pay._table, pay._columns.Address,
-            pay._columns.Amount, pay._columns.Ignored, pay._yes, pay._fee, pay._rate, pay._dryRun, pay._wait, pay._noWait, pay._json,
+            pay._keyFile, pay._address, pay._amount, pay._reference, pay._id, pay._again, pay._journal, pay._table,
+            pay._columns.Address, pay._columns.Amount, pay._columns.Ignored, pay._yes, pay._fee, pay._rate, pay._dryRun, pay._wait,
+            pay._noWait, pay._json,
         };
         command.Validators.Add(result =>
         {
@@ -113,7 +120,7 @@ public sealed class PayCommand
     private static bool IsAll(ArgumentResult? amount) =>
         amount?.Tokens is [var token] && token.Value.Trim().Equals(All, StringComparison.OrdinalIgnoreCase);
 
-    private static (PrivateKey? Key, string? Fault) Open(CommandContext context, string path)
+    internal static (PrivateKey? Key, string? Fault) Open(CommandContext context, string path)
     {
         try
         {
@@ -129,18 +136,19 @@ public sealed class PayCommand
     private string? FindFault(CommandResult result)
     {
         var hasAddress = result.GetResult(_address) is { Tokens.Count: > 0 };
+        var count = result.GetResult(_again)?.Tokens is [var token] ? $"#{token.Value}" : "";
         return Has(_fee) && Has(_rate) ? "--fee and --fee-rate cannot be combined"
             : result.GetValue(_dryRun) && result.GetValue(_wait) ? "--dry-run and --wait cannot be combined"
             : result.GetValue(_noWait) && result.GetValue(_wait) ? "--no-wait and --wait cannot be combined"
-            : result.GetValue(_dryRun) && Has(_id) ? "--dry-run and --id cannot be combined: a dry run is not remembered"
-            : Has(_journal) && !Has(_id) ? "--journal needs --id"
-            : result.GetResult(_journal)?.Tokens is [{ Value: "" }] ? "--journal needs a file"
-            : result.GetResult(_id)?.Tokens is [{ Value: var id }] && id.Trim().Trim('\ufeff').Length is 0 or > BloomWallet.MaxIdLength
-                ? $"--id needs 1 to {BloomWallet.MaxIdLength} characters"
+            : result.GetValue(_dryRun) && !Has(_table) && (Has(_id) || Has(_again))
+                ? "--dry-run and --id cannot be combined: a dry run is not remembered"
+            : Has(_journal) && (!Has(_id) || Has(_table)) ? "--journal needs --id, and no --file"
+            : result.GetResult(_id)?.Tokens is [{ Value: var id }]
+                && (OrderCommands.CheckId(id) ?? OrderCommands.CheckId(id + count)) is { } wrong ? $"--id {wrong}"
             : !Has(_table) && !hasAddress ? "name an address and an amount, a payment link, or a table of payees with --file"
             : !Has(_table) && (Has(_columns.Address) || Has(_columns.Amount) || Has(_columns.Ignored)) ? "a column needs --file"
-            : Has(_table) && (hasAddress || Has(_reference) || Has(_fee) || Has(_id))
-                ? "--file cannot be combined with an address, --reference, --fee or --id"
+            : Has(_table) && (hasAddress || Has(_reference) || Has(_fee))
+                ? "--file cannot be combined with an address, --reference or --fee"
             : null;
 
         bool Has(Option option) => result.GetResult(option) is not null;
@@ -150,26 +158,38 @@ public sealed class PayCommand
     {
         var (table, order) = (parsed.GetValue(_table), (WalletOrder?)null);
         if (table is null && ReadOrder(parsed, out order) is { } contradiction) return context.End(ExitCode.Unusable, contradiction);
+        if (parsed.GetValue(_again) is not null && parsed.GetValue(_id) is null && order?.Payees[0] is { Reference: null })
+            return context.End(ExitCode.Unusable, "--again needs --id, --file or a reference");
 
         var path = parsed.GetRequiredValue(_keyFile);
         var (key, fault) = Open(context, path);
         if (key is null) return context.End(ExitCode.Unusable, fault!);
         using (key)
         {
-            var fee = parsed.GetValue(_fee) is { } whole ? PaymentFee.Fixed(whole)
-                : parsed.GetValue(_rate) is { } rate ? PaymentFee.PerByte(rate)
-                : (PaymentFee?)null;
-            var options = new PayOptions(
-                fee, parsed.GetValue(_dryRun), parsed.GetValue(_yes), !parsed.GetValue(_noWait), parsed.GetValue(_json));
-            var journal = parsed.GetValue(_journal) is { } named ? new FileJournal(named) : KeyJournal.Of(path);
-            return await NodeCommand.Run(context, node, parsed, api =>
-            {
-                var session = new PaySession(context, api, key, options);
-                return table is not null
-                    ? new TablePayment(session, table, _columns.Read(parsed)).Run(cancellation)
-                    : new SinglePayment(session, order!, parsed.GetValue(_id), journal).Run(cancellation);
-            }, cancellation);
+            var heir = parsed.GetResult(_address)?.Tokens is [{ Value: var payee }] && KeyAddressCommand.IsFile(payee) ? payee : null;
+            var isSucceeded = heir is not null && order!.PaysAll && order.Payees[0].Address != key.Address && !parsed.GetValue(_dryRun);
+            var (opened, unusable) = isSucceeded ? Open(context, heir!) : default;
+            using var successor = opened;
+            if (isSucceeded && successor is null) return context.End(ExitCode.Unusable, unusable!);
+
+            var session = (NodeApi api) => new PaySession(context, api, key, ReadOptions(parsed));
+            var journal = parsed.GetValue(_id) is null ? null : _journal.Open(parsed, path);
+            return await NodeCommand.Run(context, node, parsed, api => table is not null
+                ? new TablePayment(session(api), table, _columns.Read(parsed)).Run(cancellation)
+                : new SinglePayment(session(api), order!, journal, successor).Run(cancellation), cancellation);
         }
+    }
+
+    private PayOptions ReadOptions(ParseResult parsed)
+    {
+        var fee = parsed.GetValue(_fee) is { } whole ? PaymentFee.Fixed(whole)
+            : parsed.GetValue(_rate) is { } rate ? PaymentFee.PerByte(rate)
+            : (PaymentFee?)null;
+        return new PayOptions(fee, parsed.GetValue(_dryRun), parsed.GetValue(_yes), !parsed.GetValue(_noWait), parsed.GetValue(_json))
+        {
+            Id = parsed.GetValue(_id),
+            Count = parsed.GetValue(_again) ?? 1,
+        };
     }
 
     /// <summary>Returns what is wrong with the payee; null if there is an order.</summary>

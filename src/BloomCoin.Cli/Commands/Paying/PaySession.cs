@@ -1,4 +1,6 @@
+using System.Security.Cryptography;
 using BloomCoin.Keys;
+using BloomCoin.Wallet.Paying;
 
 namespace BloomCoin.Cli.Commands.Paying;
 
@@ -8,7 +10,21 @@ namespace BloomCoin.Cli.Commands.Paying;
 /// <param name="IsAgreed">Whether to pay without a question.</param>
 /// <param name="Waits">Whether to wait until the payment is final, however long that takes.</param>
 /// <param name="AsJson">Whether to print one JSON document.</param>
-internal sealed record PayOptions(PaymentFee? Fee, bool IsDry, bool IsAgreed, bool Waits, bool AsJson);
+internal sealed record PayOptions(PaymentFee? Fee, bool IsDry, bool IsAgreed, bool Waits, bool AsJson)
+{
+    /// <summary>The value of --id.</summary>
+    public string? Id { get; init; }
+
+    /// <summary>The value of --again; 1 without it.</summary>
+    public int Count { get; init; }
+
+    /// <summary>Returns the id of an order that is paid once (spec/payments 4).</summary>
+    public string IdOf(WalletOrder order) =>
+        (Id is null ? Marks.DeriveId(order) : Marks.Normalise(Id)) + (Count > 1 ? FormattableString.Invariant($"#{Count}") : "");
+
+    /// <summary>Returns how to pay an id that is used up.</summary>
+    public string HowToPayAgain => FormattableString.Invariant($"to pay again on purpose, add --again {Count + 1}");
+}
 
 /// <summary>What one run of bloom pay works with, and how it asks and fails.</summary>
 internal sealed record PaySession(CommandContext Context, NodeApi Node, PrivateKey Key, PayOptions Options)
@@ -20,13 +36,12 @@ internal sealed record PaySession(CommandContext Context, NodeApi Node, PrivateK
     /// <summary>How long the command waits for finality before it says so, and names the transaction.</summary>
     private static readonly TimeSpan SilentWait = TimeSpan.FromSeconds(20);
 
-    public BloomWallet OpenWallet(IPaymentJournal journal) => new(Node, Key, journal) { OnNote = Note };
+    public BloomWallet OpenWallet(IPaymentJournal? journal) => new(Node, Key, journal) { OnNote = Note };
 
     public void Note(string line) => Context.Error.WriteLine($"bloom: {line}");
 
     /// <summary>Sends an order, and returns when it is final, or with --no-wait when the node has it.</summary>
-    /// <param name="isRemembered">Whether the journal outlasts the command.</param>
-    public async Task<Payout> Pay(BloomWallet wallet, string id, WalletOrder order, bool isRemembered, CancellationToken cancellation)
+    public async Task<Payout> Pay(BloomWallet wallet, string id, WalletOrder order, CancellationToken cancellation)
     {
         var (wait, joinFee, isRepeated) = (Options.Waits ? SilentWait : TimeSpan.Zero, UInt128.Zero, true);
         while (true)
@@ -42,25 +57,22 @@ internal sealed record PaySession(CommandContext Context, NodeApi Node, PrivateK
             catch (PaymentException failure)
             {
                 (joinFee, isRepeated) = (joinFee + failure.JoinFee, false);
-
-                // Without a journal, nobody could take an undecided payment up again.
-                if (failure.Failure == PaymentFailure.TimedOut && (Options.Waits || (!isRemembered && failure.Undecided is not null)))
-                    continue;
+                if (failure.Failure == PaymentFailure.TimedOut && Options.Waits) continue;
                 if (joinFee > 0) Note($"joining coins has cost {Amount.Format(joinFee)} {Context.Symbol}, and they stay joined");
                 throw;
             }
         }
     }
 
-    /// <summary>Asks before an absurd fee is paid. Also an order that was sent before pays it, if it is replaced or lost.</summary>
+    /// <summary>Asks before an absurd fee is paid. Also an order that was sent before pays it, if it is lost.</summary>
     public async Task<bool> IsFeeAgreed(WalletOrder order, CancellationToken cancellation) =>
         await EstimateFee(order, cancellation) is not { IsFeeAbsurd: true } estimate || await IsAgreed(estimate);
 
     /// <summary>Returns what an order costs if it is new; null if it has the network's fee.</summary>
     public async Task<PayoutEstimate?> EstimateFee(WalletOrder order, CancellationToken cancellation)
     {
-        using var wallet = OpenWallet(new MemoryJournal());
-        return order.Fee is null ? null : await wallet.Estimate("new", order, cancellation);
+        using var wallet = OpenWallet(journal: null);
+        return order.Fee is null ? null : await wallet.Estimate(NewId(), order, cancellation);
     }
 
     /// <summary>Asks whether to pay, unless --yes has answered. Warns of an absurd fee in either case.</summary>
@@ -81,10 +93,24 @@ internal sealed record PaySession(CommandContext Context, NodeApi Node, PrivateK
     /// <summary>Returns "paid" only for what is final.</summary>
     public static string VerbFor(Payout payout) => payout.IsFinal ? "paid" : "sent";
 
-    /// <summary>Returns what completes a remembered payment that is undecided. The same command does not help a vanished one.</summary>
-    public static string AdviceFor(PaymentException failure) => failure.Failure == PaymentFailure.Vanished
-        ? $"{Repeat}, with a higher --fee-rate, at another node, or after bloom pay KEY KEY all, which decides it"
-        : Repeat;
+    public static string NewId() => $"pay-{RandomNumberGenerator.GetHexString(16, lowercase: true)}";
+
+    /// <summary>Returns when the payout of an earlier command was made.</summary>
+    public static string DescribeRepeat(Payout payout) =>
+        payout.IsFinal ? $"paid before{payout.Parts[^1].Block.Describe()}" : "sent before";
+
+    /// <summary>Returns the line for a failure, with what the user can do about it.</summary>
+    /// <param name="failure">The failure.</param>
+    /// <param name="id">The id of the order.</param>
+    /// <param name="repeat">What completes an undecided order.</param>
+    public string Explain(PaymentException failure, string id, string repeat) => failure switch
+    {
+        { Failure: PaymentFailure.OtherOrder or PaymentFailure.Cancelled } => $"{failure.Message}: {Options.HowToPayAgain}",
+        { Failure: PaymentFailure.Vanished } => $"{failure.Message}: {repeat}, with a higher --fee-rate; or bloom cancel KEY '{id}'",
+        { Undecided: not null } or { Failure: PaymentFailure.NoAnswer } => $"{failure.Message}: {repeat}",
+        { Payees: > 0 } => $"{failure.Message}; {failure.Payees} payees have their transaction, and the same command pays the others",
+        _ => failure.Message,
+    };
 
     /// <summary>Returns the exit code of a failure.</summary>
     public static int CodeOf(PaymentException failure) => failure switch

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using BloomCoin.Chain;
 
@@ -15,7 +16,7 @@ internal sealed record PaidFacts(
 {
     public const string NotSent = "not_sent";
 
-    /// <summary>The value of --id.</summary>
+    /// <summary>The id of the order; null in a dry run.</summary>
     public string? Id { get; init; }
 
     /// <summary>Whether an earlier command had paid, so that this one has paid nothing more.</summary>
@@ -45,6 +46,13 @@ internal sealed record PaidPartFacts(
         part.Block, isDry ? Convert.ToHexStringLower(part.Transaction.Bytes.Span) : null);
 }
 
+/// <summary>What bloom order and bloom cancel print with --json.</summary>
+/// <param name="Block">The block of the last transaction.</param>
+internal sealed record OrderFacts(string Id, string State, IReadOnlyList<string> Txids, BlockPlaceFacts? Block)
+{
+    public static string NameOf(OrderState state) => JsonNamingPolicy.SnakeCaseLower.ConvertName($"{state}");
+}
+
 /// <summary>What bloom send --json prints: an entry for each transaction, in the order of the command line.</summary>
 internal sealed record SentFacts(IReadOnlyList<SentPartFacts> Transactions);
 
@@ -67,6 +75,7 @@ internal sealed record VerifiedPayeeFacts(string Address, ulong Amount, string? 
     PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
     WriteIndented = true)]
 [JsonSerializable(typeof(PaidFacts))]
+[JsonSerializable(typeof(OrderFacts))]
 [JsonSerializable(typeof(SentFacts))]
 [JsonSerializable(typeof(VerifiedFacts))]
 internal sealed partial class PayingJson : JsonSerializerContext;

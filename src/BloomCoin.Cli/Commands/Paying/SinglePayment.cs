@@ -10,20 +10,25 @@ namespace BloomCoin.Cli.Commands.Paying;
 /// <summary>bloom pay KEY ADDRESS AMOUNT: prints what the wallet makes of one order.</summary>
 /// <param name="session">The node, the key and the options.</param>
 /// <param name="payee">The order, without its fee.</param>
-/// <param name="id">The value of --id; null if the payment is not remembered.</param>
-/// <param name="journal">The journal that remembers ids.</param>
-internal sealed class SinglePayment(PaySession session, WalletOrder payee, string? id, IPaymentJournal journal)
+/// <param name="journal">The journal of the ids that were paid without marks; null if there is none.</param>
+/// <param name="successor">The key that gets all coins, and succeeds the paying key; null for any other payment.</param>
+internal sealed class SinglePayment(PaySession session, WalletOrder payee, IPaymentJournal? journal, PrivateKey? successor)
 {
     private readonly CommandContext _context = session.Context;
     private readonly PayOptions _options = session.Options;
     private readonly WalletOrder _order = payee with { Fee = session.Options.Fee };
-    private readonly string _id = id ?? "this payment";
 
-    private string Advice => id is null ? "check it with bloom tx before you pay again" : PaySession.Repeat;
+    /// <summary>The id of a payment that has neither --id nor a reference; otherwise null.</summary>
+    private readonly string? _drawn = session.Options.Id is null && payee.Payees[0].Reference is null ? PaySession.NewId() : null;
+
+    /// <remarks>A journal may have the value of --id in the spelling in which it came.</remarks>
+    private string Id => _drawn ?? (_options is { Id: { } named, Count: 1 } ? named : _options.IdOf(_order));
+
+    private string Repeat => _drawn is null ? PaySession.Repeat : $"repeat the command with --id {_drawn}, which pays nobody twice";
 
     public async Task<int> Run(CancellationToken cancellation)
     {
-        using var wallet = session.OpenWallet(id is null ? new MemoryJournal() : journal);
+        using var wallet = session.OpenWallet(journal);
         try
         {
             if (_order.Payees[0] is { Reference: not null } to && to.Address == session.Key.Address)
@@ -34,27 +39,21 @@ internal sealed class SinglePayment(PaySession session, WalletOrder payee, strin
         }
         catch (PaymentException failure)
         {
-            var advice = failure.Undecided is null ? "" : $": {(id is null ? Advice : PaySession.AdviceFor(failure))}";
-            return _context.End(PaySession.CodeOf(failure), failure.Message + advice);
+            return _context.End(PaySession.CodeOf(failure), session.Explain(failure, Id, Repeat));
         }
-        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+        catch (OperationCanceledException) when (cancellation.IsCancellationRequested && !_options.IsDry)
         {
-            if (await wallet.ListTransactions(_id, CancellationToken.None) is not [.., var sent]) throw;
-            return _context.End(ExitCode.Stopped, $"stopped, but the node may have accepted transaction {sent.Id}: {Advice}");
+            return _context.End(ExitCode.Stopped, $"stopped, but a node may have the payment: {Repeat}");
         }
         catch (SignerException failure)
         {
-            // The missing signature may be that of a replacement, whose first version can still be paid.
-            var outcome = await wallet.ListTransactions(_id, CancellationToken.None) is [.., var sent]
-                ? $"the node may have accepted transaction {sent.Id}: {Advice}"
-                : "nothing was paid";
-            return _context.End(ExitCode.Unusable, $"{failure.Message}; {outcome}");
+            return _context.End(ExitCode.Unusable, _options.IsDry ? failure.Message : $"{failure.Message}; {Repeat}");
         }
         catch (InvalidDataException damaged)
         {
             return _context.End(ExitCode.Refused, damaged.Message);
         }
-        catch (Exception e) when (id is not null && e is IOException or UnauthorizedAccessException or ArgumentException)
+        catch (Exception e) when (journal is not null && e is IOException or UnauthorizedAccessException or ArgumentException)
         {
             return _context.End(ExitCode.Unusable, BlockFile.Describe("write", $"{journal}", e));
         }
@@ -71,7 +70,7 @@ internal sealed class SinglePayment(PaySession session, WalletOrder payee, strin
         }
         catch (PaymentException)
         {
-            if (await wallet.Estimate(_id, _order, cancellation) is not { Refusal: null } plan) throw;
+            if (await wallet.Estimate(PaySession.NewId(), _order, cancellation) is not { Refusal: null } plan) throw;
             session.Note("this payment joins small coins first, so there is no signed transaction for bloom send");
             session.WarnOfFee(plan);
             var facts = new PaidFacts(PaidFacts.NotSent, session.Key.Address.ToString(), 1, plan.Amount, plan.Fee, []);
@@ -86,7 +85,15 @@ internal sealed class SinglePayment(PaySession session, WalletOrder payee, strin
 
     private async Task<int> Pay(BloomWallet wallet, CancellationToken cancellation)
     {
-        var payout = await session.Pay(wallet, _id, _order, isRemembered: id is not null, cancellation);
+        if (_drawn is not null) session.Note($"this payment has the id {_drawn}");
+        if (successor is not null)
+        {
+            using var heir = new BloomWallet(session.Node, successor) { OnNote = session.Note };
+            await heir.Succeed(wallet, cancellation);
+            session.Note($"{successor.Address} succeeds this key, and pays none of its ids again");
+        }
+
+        var payout = await session.Pay(wallet, Id, _order, cancellation);
         var part = payout.Parts[0];
         Print(payout, $"{PaySession.VerbFor(payout)}: txid {part.Transaction.Id}", sheet =>
         {
@@ -96,14 +103,16 @@ internal sealed class SinglePayment(PaySession session, WalletOrder payee, strin
             else sheet.Add("final", payout.IsFinal ? "yes" : "no");
         });
 
-        // Without an id, a script that answered another code by repeating the command would pay again.
-        return payout.IsFinal || id is null
+        // Without --id, a script that answered another code by repeating the command would pay again.
+        return payout.IsFinal || _options.Id is null
             ? ExitCode.Done
             : _context.End(ExitCode.NotFinal, $"{part.Transaction.Id} is not final yet: {PaySession.Repeat}");
     }
 
     private int Print(Payout payout, string? change, Action<FactSheet> asText) => _options.AsJson
-        ? _context.Report(change, PaidFacts.Of(payout, session.Key.Address, _options.IsDry) with { Id = id }, PayingJson.Default.PaidFacts)
+        ? _context.Report(
+            change, PaidFacts.Of(payout, session.Key.Address, _options.IsDry) with { Id = _options.IsDry ? null : Id },
+            PayingJson.Default.PaidFacts)
         : _context.Report(change, asText);
 
     private void Write(FactSheet sheet, Payout payout)
@@ -113,7 +122,9 @@ internal sealed class SinglePayment(PaySession session, WalletOrder payee, strin
         sheet.Add("txid", transaction.Id.ToString());
         sheet.Add(
             "state", _options.IsDry ? $"not sent" : part.Block is { } block ? $"in block {block.Height}" : (FormattableString)$"sent");
-        if (payout.IsRepeated) sheet.Add("repeated", "this id was sent before, and nothing more was paid");
+        if (payout.IsRepeated)
+            sheet.Add("repeated", $"{PaySession.DescribeRepeat(payout)}, and nothing more was paid; {_options.HowToPayAgain}");
+        if (_drawn is null && _options is { IsDry: false, Id: null }) sheet.Add("id", Id);
         sheet.Add("from", sheet.Address(session.Key.Address));
         sheet.Add("to", sheet.Address(to.Address));
         sheet.Add("amount", sheet.Coins(part.Amount));

@@ -4,6 +4,7 @@ using BloomCoin.Cli.Commands.Peers;
 using BloomCoin.Cli.Commands.Queries;
 using BloomCoin.Cli.Terminal;
 using BloomCoin.Keys;
+using BloomCoin.Wallet.Journals;
 
 namespace BloomCoin.Cli.Commands.Paying;
 
@@ -13,9 +14,6 @@ internal sealed class TablePayment(PaySession session, string path, ColumnChoice
     /// <summary>The number of payees that the summary lists.</summary>
     private const int ListedPayees = 20;
 
-    /// <summary>The wallet names the order by its id, and the journal ignores it.</summary>
-    private const string Id = "the table";
-
     private readonly CommandContext _context = session.Context;
     private readonly PayOptions _options = session.Options;
 
@@ -23,35 +21,30 @@ internal sealed class TablePayment(PaySession session, string path, ColumnChoice
 
     public async Task<int> Run(CancellationToken cancellation)
     {
-        var network = await new HttpWalletNode(session.Node).ReadNetwork(cancellation);
+        var network = await session.Node.Get("network", ApiJson.Default.NetworkFacts, cancellation);
         if (TableFile.Read(_context, path, network.Symbol, columns) is not { } table) return ExitCode.Unusable;
         var isAmbiguous = table.Ambiguities.Count > 0;
         if (table.Faults.Count > table.Ambiguities.Count || table.Payees.Count == 0) return table.Refuse(_context, path);
+        var order = new WalletOrder(table.Payees) { Fee = _options.Fee };
+        var id = _options.IdOf(order);
         try
         {
-            using var journal = new TableJournal(path);
+            using var journal = _options.Count == 1 && Path.Exists(Journal) ? new TableJournal(path) : null;
             using var wallet = session.OpenWallet(journal);
 
             // A payment that has begun settles the reading: the wallet continues it only with the same payees.
-            if (isAmbiguous && (await wallet.ListTransactions(Id, cancellation)).Count == 0) return table.Refuse(_context, path);
-            return await Pay(wallet, table, cancellation);
+            var estimate = await wallet.Estimate(id, order, cancellation);
+            if (isAmbiguous && estimate.Payees.Count == order.Payees.Count) return table.Refuse(_context, path);
+            return await Pay(wallet, table, id, order, estimate, cancellation);
         }
         catch (PaymentException failure) when (isAmbiguous && failure.Failure == PaymentFailure.OtherOrder)
         {
             table.Refuse(_context, path);
-            return _context.End(ExitCode.Unusable, $"{Journal} has a payment of this table: name the same columns as before");
+            return _context.End(ExitCode.Unusable, "this table has a payment: name the same columns as before");
         }
         catch (PaymentException failure)
         {
-            return _context.End(PaySession.CodeOf(failure), failure switch
-            {
-                { Failure: PaymentFailure.OtherOrder } =>
-                    $"{failure.Message}: put new payments into a new file, or delete {Journal} to pay all of this one",
-                { Undecided: not null } => $"{failure.Message}: {PaySession.AdviceFor(failure)}",
-                { Payees: > 0 } =>
-                    $"{failure.Message}; {failure.Payees} payees have their transaction, and the same command pays the others",
-                _ => failure.Message,
-            });
+            return _context.End(PaySession.CodeOf(failure), session.Explain(failure, id, PaySession.Repeat));
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
@@ -72,10 +65,9 @@ internal sealed class TablePayment(PaySession session, string path, ColumnChoice
         }
     }
 
-    private async Task<int> Pay(BloomWallet wallet, PayeeFile table, CancellationToken cancellation)
+    private async Task<int> Pay(
+        BloomWallet wallet, PayeeFile table, string id, WalletOrder order, PayoutEstimate estimate, CancellationToken cancellation)
     {
-        var order = new WalletOrder(table.Payees) { Fee = _options.Fee };
-        var estimate = await wallet.Estimate(Id, order, cancellation);
         if (estimate.Payees.Count > 0)
         {
             foreach (var ambiguity in table.Ambiguities) session.Note($"{path} is continued as it was begun, despite {ambiguity}");
@@ -96,23 +88,25 @@ internal sealed class TablePayment(PaySession session, string path, ColumnChoice
         }
 
         if (_options.IsDry) return EndDryRun(estimate);
-        var payout = await session.Pay(wallet, Id, order, isRemembered: true, cancellation);
-        Print(payout);
+        var payout = await session.Pay(wallet, id, order, cancellation);
+        Print(payout, id);
         return payout.IsFinal ? ExitCode.Done : _context.End(ExitCode.NotFinal, $"not all payments are final yet: {PaySession.Repeat}");
     }
 
-    private int Print(Payout payout)
+    private int Print(Payout payout, string id)
     {
         var change = $"{PaySession.VerbFor(payout)}: all payees in {path}";
-        if (_options.AsJson)
-            return _context.Report(change, PaidFacts.Of(payout, session.Key.Address, isDry: false), PayingJson.Default.PaidFacts);
+        var facts = PaidFacts.Of(payout, session.Key.Address, isDry: false) with { Id = id };
+        if (_options.AsJson) return _context.Report(change, facts, PayingJson.Default.PaidFacts);
         return _context.Report(change, sheet =>
         {
             foreach (var part in payout.Parts) sheet.Add("txid", $"{part.Transaction.Id} pays {part.Count}");
-            if (payout.JoinFee > 0 && PaidFacts.Of(payout, session.Key.Address, isDry: false).Fee is { } fee)
+            if (payout.JoinFee > 0 && facts.Fee is { } fee)
                 sheet.Add("fees", $"{sheet.Coins(fee)}, of which {sheet.Coins(payout.JoinFee)} for joining coins");
+            sheet.Add("id", id);
             sheet.Add(
-                "state", !payout.IsFinal ? "sent" : payout.IsRepeated ? $"paid before: to pay everybody again, delete {Journal}" : "final");
+                "state",
+                !payout.IsFinal ? "sent" : payout.IsRepeated ? $"{PaySession.DescribeRepeat(payout)}; {_options.HowToPayAgain}" : "final");
             sheet.Add("final", payout.IsFinal ? "yes" : "no");
         });
     }

@@ -1,32 +1,27 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using BloomCoin.Keys;
-using BloomCoin.Wallet.Paying;
 
-namespace BloomCoin.Wallet;
+namespace BloomCoin.Wallet.Journals;
 
-/// <summary>The journal of one order, in a file beside its table of payees, as <c>bloom pay --file</c> keeps it. It ignores ids.</summary>
-/// <remarks>
-/// The file has a line for each item of an entry. It is created with the first entry and stays locked, so two programs cannot pay the same
-/// table at the same time. It is deleted if nobody was paid.
-/// </remarks>
-public sealed partial class TableJournal : IPaymentJournal, IDisposable
+/// <summary>The journal of one order, in a file beside its table of payees. It ignores ids.</summary>
+/// <remarks>The file has a line for each item of an entry, and stays locked.</remarks>
+internal sealed partial class TableJournal : IPaymentJournal, IDisposable
 {
     /// <summary>The most bytes of the file, and of a line with the zeros that a crash can leave after it.</summary>
     private const int LongestFile = 256 << 20, LongestLine = 32 << 20;
 
     private readonly string _path;
-    private readonly List<string> _entries = [];
-    private FileStream? _file;
+    private readonly List<string> _entries;
+    private readonly FileStream _file;
 
-    /// <summary>Opens the journal of a table, if it has one.</summary>
-    /// <exception cref="IOException">The file cannot be written, or another program uses it.</exception>
+    /// <summary>Opens the journal of a table.</summary>
+    /// <exception cref="IOException">The file is missing or cannot be written, or another program uses it.</exception>
     /// <exception cref="UnauthorizedAccessException">The user may not write there.</exception>
     /// <exception cref="InvalidDataException">The file is empty, or has a line that is far too long.</exception>
     public TableJournal(string table)
     {
         _path = PathOf(table);
-        if (!Path.Exists(_path)) return;
         _file = DurableFile.OpenLocked(_path, FileMode.Open);
         try
         {
@@ -55,33 +50,13 @@ public sealed partial class TableJournal : IPaymentJournal, IDisposable
         lock (_entries)
         {
             if (_entries.Count != number) return Task.FromResult(false);
-            var lines = Encoding.ASCII.GetBytes(entry.Replace(JournalItem.Separator, '\n') + "\n");
-            if (_file is null) _file = Create(lines);
-            else DurableFile.Append(_file, lines);
+            DurableFile.Append(_file, Encoding.ASCII.GetBytes(entry + "\n"));
             _entries.Add(entry);
             return Task.FromResult(true);
         }
     }
 
-    /// <summary>Closes the file, and deletes it if it has no transaction that can be in a block.</summary>
-    public void Dispose()
-    {
-        if (_file is null) return;
-
-        // Deleted while it is still locked, where the system allows that, so that no other program stores a payment in between.
-        var isEmpty = _file.CanWrite && JournalItem.FindTransactions(_entries) is [];
-        if (isEmpty && !OperatingSystem.IsWindows()) File.Delete(_file.Name);
-        _file.Dispose();
-        if (isEmpty && OperatingSystem.IsWindows()) File.Delete(_file.Name);
-    }
-
-    private FileStream Create(byte[] lines)
-    {
-        var file = DurableFile.TryCreate(_path, lines) ? DurableFile.OpenLocked(_path, FileMode.Open) : null;
-        if (file?.Length == lines.Length) return file;
-        file?.Dispose();
-        throw new IOException("another program has begun to pay the same table");
-    }
+    public void Dispose() => _file.Dispose();
 
     /// <summary>Reads the lines. A damaged file is not changed, and the wallet refuses its lines.</summary>
     private List<string> ReadLines(FileStream file)
@@ -101,7 +76,7 @@ public sealed partial class TableJournal : IPaymentJournal, IDisposable
         var torn = JournalItem.Parse(last) is null && StartOfLine().IsMatch(last) ? last.Length : 0;
         List<string> lines = [.. text[..^torn].Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries)];
         if (lines.Count == 0) throw new InvalidDataException($"{_path} is empty, so nobody knows who was paid");
-        if (JournalItem.FindTransactions(lines) is null) return lines;
+        if (!JournalItem.AreIntact(lines)) return lines;
 
         if (torn > 0) file.SetLength(bytes.Length - torn);
         else if (last.Length > 0) DurableFile.Append(file, "\n"u8);

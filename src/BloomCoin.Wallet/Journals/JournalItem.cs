@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using BloomCoin.Chain;
 
-namespace BloomCoin.Wallet.Paying;
+namespace BloomCoin.Wallet.Journals;
 
 /// <summary>One fact about an order. An entry of a journal has one or more, which are stored together or not at all.</summary>
 /// <remarks>
@@ -20,6 +20,7 @@ internal abstract record JournalItem
         ["replacement", var first, var hex] when ReadNumber(first) is { } start && ReadTransaction(hex) is { } dearer =>
             new Replacement(start, dearer),
         ["resumed"] => new Resumed(),
+        [Marked.Text] => new Marked(),
         [var first, "0", "-"] when ReadNumber(first) is { } start => new Discarded(start),
         [var first, var count, var hex] when ReadNumber(first) is { } start && ReadNumber(count) is > 0 and var payees
             && ReadTransaction(hex) is { } signed => new Signed(start, payees, signed),
@@ -30,26 +31,7 @@ internal abstract record JournalItem
     public static IEnumerable<JournalItem?> ParseAll(IEnumerable<string> entries) =>
         entries.SelectMany(entry => entry.Split(Separator)).Select(Parse);
 
-    public static string Format(IEnumerable<JournalItem> items) => string.Join(Separator, items.Select(item => item switch
-    {
-        Owner owner => $"{owner.Name} {owner.Hash}",
-        Parent parent => $"parent {Hex(parent.Transaction)}",
-        Signed signed => string.Create(CultureInfo.InvariantCulture, $"{signed.First} {signed.Count} {Hex(signed.Transaction)}"),
-        Replacement dearer => string.Create(CultureInfo.InvariantCulture, $"replacement {dearer.First} {Hex(dearer.Transaction)}"),
-        Discarded discarded => string.Create(CultureInfo.InvariantCulture, $"{discarded.First} 0 -"),
-        _ => "resumed",
-    }));
-
-    /// <summary>
-    /// Returns the transactions in entries that are not discarded, in the order of their payees; null if an entry is damaged.
-    /// </summary>
-    public static IReadOnlyList<Transaction>? FindTransactions(IEnumerable<string> entries)
-    {
-        var parts = new StoredParts();
-        return ParseAll(entries).All(parts.TryApply) ? [.. parts.All.SelectMany(part => part.Versions)] : null;
-    }
-
-    private static string Hex(Transaction transaction) => Convert.ToHexStringLower(transaction.Bytes.Span);
+    public static bool AreIntact(IEnumerable<string> entries) => ParseAll(entries).All(new StoredParts().TryApply);
 
     private static int? ReadNumber(string text) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
@@ -64,22 +46,34 @@ internal abstract record JournalItem
     }
 
     /// <summary>The hash of the payees, the payer's address, or the genesis hash. They come before the first transaction.</summary>
-    public sealed record Owner(string Name, string Hash) : JournalItem;
+    public sealed record Owner(string Name, string Hash) : JournalItem
+    {
+        public const int Names = 3;
+    }
+
+    /// <summary>An item that has the bytes of a transaction.</summary>
+    public abstract record Stored(Transaction Transaction) : JournalItem;
 
     /// <summary>A transaction that was not final when one of the order was built on it.</summary>
-    public sealed record Parent(Transaction Transaction) : JournalItem;
+    public sealed record Parent(Transaction Transaction) : Stored(Transaction);
 
     /// <summary>A transaction that pays <paramref name="Count"/> payees, from the position <paramref name="First"/> on.</summary>
-    public sealed record Signed(int First, int Count, Transaction Transaction) : JournalItem;
+    public sealed record Signed(int First, int Count, Transaction Transaction) : Stored(Transaction);
 
     /// <summary>A transaction with a higher fee that pays the same payees as the one with this first payee, with the same coins.</summary>
-    public sealed record Replacement(int First, Transaction Transaction) : JournalItem;
+    public sealed record Replacement(int First, Transaction Transaction) : Stored(Transaction);
 
     /// <summary>Says that neither the transaction with this first payee nor a replacement of it can ever be in a block.</summary>
     public sealed record Discarded(int First) : JournalItem;
 
     /// <summary>Has no effect, and is never written. Stored journals have it.</summary>
     public sealed record Resumed : JournalItem;
+
+    /// <summary>Says that the other payees are paid with marks. A wallet without marks cannot read it, and refuses the id.</summary>
+    public sealed record Marked : JournalItem
+    {
+        public const string Text = "marked";
+    }
 }
 
 /// <summary>The stored payment of successive payees.</summary>

@@ -1,0 +1,21 @@
+using BloomCoin.Chain;
+using BloomCoin.Keys;
+
+namespace BloomCoin.Wallet.Paying;
+
+/// <summary>What the calls of one wallet share.</summary>
+/// <param name="Node">The node.</param>
+/// <param name="Key">The key that pays.</param>
+/// <param name="Claims">The key's claims.</param>
+/// <param name="Coins">The key's coins.</param>
+/// <param name="Time">The clock.</param>
+/// <param name="Random">The source of all chance. It must be thread-safe.</param>
+internal sealed record Payer(IWalletNode Node, PrivateKey Key, Claims Claims, Coins Coins, TimeProvider Time, Random Random)
+{
+    /// <summary>The name and the genesis hash of the node's network; null until a node has answered.</summary>
+    public Tuple<string, string>? Network { get; set; }
+
+    /// <summary>Returns a transaction with another version, which makes it the transaction of one call.</summary>
+    public static Transaction WithVersion(Transaction unsigned, uint version) =>
+        Transaction.Create(unsigned.Inputs, unsigned.Outputs, version: version);
+}

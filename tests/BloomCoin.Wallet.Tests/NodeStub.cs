@@ -1,0 +1,50 @@
+using System.Net;
+using BloomCoin.Chain;
+
+namespace BloomCoin.Wallet.Tests;
+
+/// <summary>The answers of a node on which paying once does not depend.</summary>
+internal abstract class NodeStub : IWalletNode
+{
+    /// <summary>Returns the first claim of each name among the transactions of one payer.</summary>
+    public static List<ClaimFacts> ClaimsOf(IEnumerable<(Transaction Transaction, BlockPlaceFacts? Block)> all, UInt128[] names) =>
+    [
+        .. all.Select(one => Mark.Of(one.Transaction) is { } mark && names.Contains(mark.Name)
+                ? new ClaimFacts(Mark.ToText(mark.Name), Mark.ToText(mark.Digest), $"{one.Transaction.Id}", one.Block)
+                : null)
+            .OfType<ClaimFacts>().DistinctBy(claim => claim.Name),
+    ];
+
+    public abstract Task<NodeAnswer<IReadOnlyList<ClaimFacts>>> FindClaims(Hash256 payer, UInt128[] names, CancellationToken cancellation);
+
+    public abstract Task<NodeAnswer<AvailableFacts>> GetFunds(Hash256 payer, UInt128[] names, CancellationToken cancellation);
+
+    public abstract Task<NodeAnswer<Hash256>> Submit(Transaction transaction, CancellationToken cancellation);
+
+    public abstract Task<Transaction?> Read(Hash256 txid, CancellationToken cancellation);
+
+    public virtual Task<(string Name, string Genesis)> GetNetwork(CancellationToken cancellation) =>
+        Task.FromResult(("model", TestBlocks.Genesis.Hash.ToString()));
+
+    public virtual Task CheckRightToPay(CancellationToken cancellation) => Task.CompletedTask;
+
+    public virtual Task<KnownTransaction?> Find(Hash256 txid, CancellationToken cancellation) => throw new NotSupportedException();
+
+    public virtual Task<bool> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation) => Task.FromResult(false);
+
+    public virtual Task<TimeSpan?> FindBlockTime(CancellationToken cancellation) => Task.FromResult<TimeSpan?>(null);
+
+    public virtual Task<bool> HasFeeRate(int height, CancellationToken cancellation) => Task.FromResult(false);
+
+    public Task<Receipt> GetReceipt(Hash256 txid, CancellationToken cancellation) =>
+        throw new NodeException("there are no votes") { Status = HttpStatusCode.NotFound };
+
+    public Task<bool> HasVotes(int height, CancellationToken cancellation) => Task.FromResult(false);
+
+    public Task<ulong?> FindFee(Transaction transaction, CancellationToken cancellation) => Task.FromResult<ulong?>(null);
+
+    public Task<string?> FindTrouble(CancellationToken cancellation) => Task.FromResult<string?>(null);
+
+    public IAsyncEnumerable<PaymentEventFacts> Follow(Hash256 address, string? after, CancellationToken cancellation) =>
+        throw new NotSupportedException();
+}

@@ -1,0 +1,257 @@
+using System.Net;
+using BloomCoin.Chain;
+using BloomCoin.Chain.Rules;
+using BloomCoin.Keys;
+
+namespace BloomCoin.Wallet.Tests;
+
+/// <summary>
+/// Programs without any memory pay two versions of each order, and cancel it. The node's own rule judges the blocks, and every signed
+/// transaction can arrive at any later time.
+/// </summary>
+public sealed class OrderSearchTests
+{
+    private const int Seeds = 60, Ids = 3;
+
+    [Theory, InlineData(0), InlineData(12), InlineData(int.MaxValue)]   // the rule from the start, from midway, and never
+    public void No_id_is_paid_twice_or_from_two_versions_no_affordable_order_is_refused_and_every_order_ends(int ruleFrom) =>
+        Searches.Search((random, time) => Play(new World(random, time, ruleFrom), random, time), Seeds);
+
+    [Theory, InlineData(0, false, true), InlineData(12, true, false), InlineData(int.MaxValue, true, false)]
+    public void The_search_fails_without_the_rule_or_the_oldest_coin(int ruleFrom, bool obeysRule, bool namesOldest)
+    {
+        var failures = Enumerable.Range(0, Seeds).Select(seed => Record.Exception(() =>
+        {
+            var (random, time) = (new Random(seed), new SimulatedTime());
+            Play(new World(random, time, ruleFrom) { ObeysRule = obeysRule, NamesOldest = namesOldest }, random, time);
+        }));
+        Assert.Contains(failures, failure => failure?.Message.Contains("paid twice", StringComparison.Ordinal) == true);
+    }
+
+    [Fact]
+    public void One_seed_repeats_a_run()
+    {
+        Assert.Equal(Run(), Run());
+
+        static List<Hash256> Run()
+        {
+            var (random, time) = (new Random(5), new SimulatedTime());
+            var world = new World(random, time, ruleFrom: 12);
+            Play(world, random, time);
+            return [.. world.Final.Select(transaction => transaction.Id)];
+        }
+    }
+
+    /// <summary>Returns one of the two versions of an order. The last order has three parts. An amount names its payee.</summary>
+    private static WalletOrder OrderOf(int id, int version) => new(Enumerable.Range(1, id == Ids - 1 ? 81 : 1)
+        .Select(payee => new Payee(TestBlocks.Bob, (ulong)((10_000 * id) + (1000 * version) + payee), new string('x', 128))));
+
+    private static void Play(World world, Random random, SimulatedTime time)
+    {
+        var said = new List<(int Id, int Version, OrderState State, int Restores)>();
+        time.Run(async () =>
+        {
+            await Task.WhenAll(from id in Enumerable.Range(0, Ids) from _ in Enumerable.Range(0, 4) select RunProgram(id));
+            await Task.Delay(TimeSpan.FromSeconds(45), time);
+
+            // After a restore, the operator repeats each order.
+            foreach (var id in Enumerable.Range(0, Ids))
+            {
+                await Act(id, version: 0);
+                await Act(id, version: 1);
+            }
+
+            await Task.Delay(TimeSpan.FromSeconds(20), time);
+        });
+
+        var paid = world.Final.SelectMany(transaction => transaction.Outputs).Where(output => output.Address == TestBlocks.Bob)
+            .Select(output => (int)output.Amount).ToLookup(amount => amount / 10_000);
+        Assert.All(paid, amounts => Assert.True(amounts.Distinct().Count() == amounts.Count(), "a payee is paid twice"));
+        Assert.All(paid, amounts => Assert.True(amounts.DistinctBy(amount => amount / 1000).Count() == 1, "two versions are paid twice"));
+        foreach (var (id, version, state, _) in said.Where(word => word.Restores == world.Restores))
+        {
+            var (count, all) = (paid[id].Count(amount => version < 0 || amount / 1000 % 10 == version), OrderOf(id, 0).Payees.Count);
+            Assert.Equal(state, count == 0 ? OrderState.Cancelled : count == all ? OrderState.Paid : OrderState.PartlyPaid);
+        }
+
+        async Task RunProgram(int id)
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(random.Next(20_000)), time);
+            await Act(id, random.GetItems([0, 0, 0, 0, 1, 1, 1, -1], 1)[0]);
+        }
+
+        // Version -1 cancels. Another order's id counts as cancelled for this version.
+        async Task Act(int id, int version)
+        {
+            while (true)
+            {
+                using var wallet = new BloomWallet(world, world.Key) { Time = time, Random = random };
+                var restores = world.Restores;
+                try
+                {
+                    var state = version < 0 ? (await wallet.Cancel($"{id}")).State
+                        : (await wallet.Pay($"{id}", OrderOf(id, version))).IsFinal ? OrderState.Paid
+                        : OrderState.Open;
+                    said.Add((id, version, state, restores));
+                    return;
+                }
+                catch (PaymentException failure) when (failure.Failure is PaymentFailure.OtherOrder or PaymentFailure.Cancelled)
+                {
+                    said.Add((id, version, failure.Payees > 0 ? OrderState.PartlyPaid : OrderState.Cancelled, restores));
+                    return;
+                }
+                catch (Exception failure) when (failure is OperationCanceledException or NodeException
+                    or PaymentException { Failure: not PaymentFailure.Refused })
+                {
+                    // The program starts again.
+                }
+            }
+        }
+    }
+
+    /// <summary>One block of a branch, with the coins and claims after it.</summary>
+    private sealed record Tip(Tip? Parent, int Height, CoinView Coins, List<Transaction> Transactions)
+    {
+        public IEnumerable<Tip> Branch => Parent is null ? [this] : [.. Parent.Branch, this];
+    }
+
+    /// <summary>Three nodes, each with some earlier state of the network. For 40 s, everything fails that can.</summary>
+    private sealed class World : NodeStub
+    {
+        private readonly Random _random;
+        private readonly SimulatedTime _time;
+        private readonly int _ruleFrom;
+        private readonly View[] _views;
+
+        /// <summary>Every transaction that was ever submitted.</summary>
+        private readonly List<Transaction> _signed = [];
+
+        private Tip _tip, _final;
+
+        public World(Random random, SimulatedTime time, int ruleFrom)
+        {
+            (_random, _time, _ruleFrom) = (random, time, ruleFrom);
+            var outputs = Enumerable.Repeat(new TransactionOutput(100_000_000, Key.Address), random.GetItems([1, 3, 12], 1)[0]);
+            var (funding, coins) = (Transaction.Create([new(TestBlocks.Somewhere(1), default)], [.. outputs]), new CoinView(_ => default));
+            coins.Apply(funding, 0);
+            _tip = _final = new Tip(null, 0, coins, [funding]);
+            _views = [new(_tip, 0, []), new(_tip, 0, []), new(_tip, 0, [])];
+            time.After(TimeSpan.FromSeconds(1), Step);
+        }
+
+        public PrivateKey Key { get; } = TestBlocks.VectorKey(0);
+
+        public bool ObeysRule { get; init; } = true;
+
+        public bool NamesOldest { get; init; } = true;
+
+        public int Restores { get; private set; }
+
+        public IEnumerable<Transaction> Final => _final.Branch.SelectMany(block => block.Transactions);
+
+        private bool IsCalm => _time.GetElapsedTime(0).TotalSeconds > 40;
+
+        public override Task<NodeAnswer<AvailableFacts>> GetFunds(
+            Hash256 payer, UInt128[] names, CancellationToken cancellation) => Call(view =>
+        {
+            var (all, coins) = (view.All.ToList(), Apply(view));
+            var owned = (
+                from maker in all
+                from output in maker.Transaction.Outputs.Index()
+                let place = new OutPoint(maker.Transaction.Id, (uint)output.Index)
+                where output.Item.Address == payer
+                select (Place: place, maker.Height, Facts: new AvailableOutputFacts($"{place}", output.Item.Amount, maker.Height is null)))
+                .ToList();
+            var free = owned.Where(coin => coins.Find(coin.Place).Status == CoinStatus.Unspent).Select(coin => coin.Facts)
+                .OrderByDescending(coin => coin.Amount).ToList();
+            var final = view.Tip.Branch.ElementAt(view.FinalHeight).Coins;
+            var oldest = owned.Find(coin => final.Find(coin.Place).Status == CoinStatus.Unspent).Facts;
+            var hasRule = view.FinalHeight + 1 >= _ruleFrom || !NamesOldest;
+            return new NodeAnswer<AvailableFacts>(new($"{payer}", view.Tip.Height, (ulong)free.Sum(coin => (long)coin.Amount), 0, 0, free)
+            {
+                Claims = ClaimsOf(all.Select(one => (one.Transaction, view.PlaceOf(one.Height))), names),
+                MustSpend = hasRule || !free.Contains(oldest) ? null : oldest,
+                MustWait = hasRule || free.Contains(oldest) ? null : true,
+            });
+        });
+
+        public override Task<NodeAnswer<IReadOnlyList<ClaimFacts>>> FindClaims(
+            Hash256 payer, UInt128[] names, CancellationToken cancellation) =>
+            Call(view => new NodeAnswer<IReadOnlyList<ClaimFacts>>(
+                ClaimsOf(view.All.Select(one => (one.Transaction, view.PlaceOf(one.Height))), names)));
+
+        public override Task<NodeAnswer<Hash256>> Submit(Transaction transaction, CancellationToken cancellation) => Call(view =>
+        {
+            if (!_signed.Exists(one => one.Id == transaction.Id)) _signed.Add(transaction);
+            if (view.All.Any(one => one.Transaction.Id == transaction.Id)) return new NodeAnswer<Hash256>(transaction.Id);
+            if (!TryAdd(Apply(view), transaction, hasRule: true))
+                throw new NodeException("conflict") { Status = HttpStatusCode.UnprocessableEntity, Outcome = "Conflict" };
+            view.Pool.Add(transaction);
+            return new(transaction.Id);
+        });
+
+        public override Task<Transaction?> Read(Hash256 txid, CancellationToken cancellation) =>
+            Call(view => view.All.Select(one => one.Transaction).FirstOrDefault(one => one.Id == txid));
+
+        private static CoinView Apply(View view)
+        {
+            var coins = view.Tip.Coins.Above();
+            foreach (var pending in view.Pool) coins.Apply(pending, view.Tip.Height + 1);
+            return coins;
+        }
+
+        /// <summary>Applies a transaction if the node's rules allow a block with it.</summary>
+        private bool TryAdd(CoinView coins, Transaction transaction, bool hasRule)
+        {
+            var rules = (hasRule && ObeysRule ? ChainParameters.Devnet : ChainParameters.Mainnet).Rules;
+            var block = TestBlocks.On(TestBlocks.Genesis, 0, Transaction.CreateCoinbase(1, 0, default), transaction);
+            return SpendingRules.Check(block, 1, coins, [], rules) is null;
+        }
+
+        private bool Happens(int percent) => !IsCalm && _random.Next(100) < percent;
+
+        private void Step()
+        {
+            if (Happens(15) && _tip != _final) _tip = _tip.Parent!;
+
+            // Without the rule, a restore can revive an older coin, so that two payments for one id no longer conflict.
+            if (Happens(3) && _final.Height > _ruleFrom)
+                (_tip, _final, Restores) = (_final.Parent!, _final.Parent!, Restores + 1);
+
+            var (coins, arrived) = (_tip.Coins.Above(), _signed.Where(_ => !Happens(60)).ToArray());
+            _random.Shuffle(arrived);
+            _tip = new Tip(_tip, _tip.Height + 1, coins, [.. arrived.Where(one => TryAdd(coins, one, _tip.Height + 1 >= _ruleFrom))]);
+            if (!Happens(50)) _final = _tip.Parent!;
+            for (var at = 0; at < _views.Length; at++)
+            {
+                if (Happens(40 * at)) continue;
+                var pool = _tip.Coins.Above();
+                _views[at] = new(_tip, _final.Height, Happens(30) ? [] : _views[at].Pool.FindAll(one => TryAdd(pool, one, hasRule: true)));
+            }
+
+            _time.After(TimeSpan.FromSeconds(1), Step);
+        }
+
+        private async Task<T> Call<T>(Func<View, T> answer)
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(1 + _random.Next(100)), _time);
+            if (Happens(10)) throw new NodeException("the request is lost");
+            var result = answer(_random.GetItems(_views, 1)[0]);
+            if (Happens(8)) throw new OperationCanceledException("killed");
+            return Happens(10) ? throw new NodeException("the answer is lost") : result;
+        }
+    }
+
+    /// <summary>What one node has.</summary>
+    private sealed record View(Tip Tip, int FinalHeight, List<Transaction> Pool)
+    {
+        private readonly List<(Transaction, int?)> _confirmed =
+            [.. Tip.Branch.SelectMany(block => block.Transactions, (block, one) => (one, (int?)block.Height))];
+
+        /// <summary>All transactions, oldest first. Pending ones have no height.</summary>
+        public IEnumerable<(Transaction Transaction, int? Height)> All => _confirmed.Concat(Pool.Select(one => (one, (int?)null)));
+
+        public BlockPlaceFacts? PlaceOf(int? height) =>
+            height is { } at ? new(at, "", new ConfirmationFacts(at <= FinalHeight ? 2 : 1, 3, 2)) : null;
+    }
+}
