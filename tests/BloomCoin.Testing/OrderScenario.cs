@@ -5,7 +5,7 @@ using BloomCoin.Chain;
 
 namespace BloomCoin.Testing;
 
-/// <summary>A node that says about one order what a scenario of tests/vectors/order-scenarios.json says.</summary>
+/// <summary>A node that says about one order what a scenario of tests/vectors/paying-scenarios.json says.</summary>
 /// <remarks>It knows no transport. A test passes it the requests of a wallet, and answers those itself for which it returns null.</remarks>
 public sealed class OrderScenario
 {
@@ -16,7 +16,7 @@ public sealed class OrderScenario
 
     /// <summary>The whole file.</summary>
     public static readonly JsonElement Vectors =
-        JsonDocument.Parse(File.ReadAllBytes(RepositoryFile.Path("tests", "vectors", "order-scenarios.json"))).RootElement;
+        JsonDocument.Parse(File.ReadAllBytes(RepositoryFile.Path("tests", "vectors", "paying-scenarios.json"))).RootElement;
 
     private static readonly Dictionary<string, JsonElement> All =
         Vectors.GetProperty("scenarios").EnumerateArray().ToDictionary(scenario => scenario.GetProperty("name").GetString()!);

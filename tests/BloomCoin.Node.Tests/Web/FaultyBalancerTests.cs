@@ -25,6 +25,9 @@ public sealed class FaultyBalancerTests(ITestOutputHelper output)
     /// <summary>How long the last sealer is cut off, and then connected.</summary>
     private static readonly TimeSpan Phase = TimeSpan.FromSeconds(4);
 
+    /// <summary>How long a replica runs before it is killed.</summary>
+    private static readonly TimeSpan Life = TimeSpan.FromSeconds(5);
+
     private readonly ConcurrentDictionary<string, bool> _requests = new(), _signed = new(), _lost = new();
     private int _answers, _posts;
 
@@ -35,11 +38,6 @@ public sealed class FaultyBalancerTests(ITestOutputHelper output)
         await using ReverseProxy first = await Relay(network, 0), second = await Relay(network, 1), last = await Relay(network, 2);
         await using var nginx = await Rotate([first.Address, second.Address, last.Address], "error timeout non_idempotent");
         var address = new Uri($"http://127.0.0.1:{nginx.Address.Port}");
-        using NodeApi oneNode = new(address, NodeProcess.Token, TimeProvider.System);
-        using NodeApi otherNode = new(address, NodeProcess.Token, TimeProvider.System);
-        var journal = $"{network.PayerFile}.journal";
-        using BloomWallet one = new(oneNode, network.Payer, new FileJournal(journal));
-        using BloomWallet other = new(otherNode, network.Payer, new FileJournal(journal));
         await using var phone = await Browser.Open(390, 720);
         await phone.Page.AddInitScriptAsync(
             $"localStorage['bloomcoin.key'] ??= {JsonSerializer.Serialize(await File.ReadAllTextAsync(network.PayerFile))}");
@@ -63,15 +61,33 @@ public sealed class FaultyBalancerTests(ITestOutputHelper output)
         Assert.True(_posts > _requests.Count, "nginx has repeated no POST");
         await AssertPaid(network, payees);
 
-        // Every tenth order reaches both replicas.
         async Task PayAsReplicas()
         {
-            await Parallel.ForAsync(0, Orders, new ParallelOptions { MaxDegreeOfParallelism = 20 }, async (number, cancellation) =>
+            var lives = await Task.WhenAll(PayAsReplica(), PayAsReplica());
+            output.WriteLine($"the replicas: {watch.Elapsed.TotalSeconds:0.0} s, in {lives[0]} and {lives[1]} lives");
+        }
+
+        // A replica pays every order. When it is killed, it keeps only which orders it has seen final.
+        async Task<int> PayAsReplica()
+        {
+            var open = new ConcurrentDictionary<int, int>(Enumerable.Range(0, Orders).ToDictionary(number => number));
+            var lives = 0;
+            for (; !open.IsEmpty; lives++)
             {
-                BloomWallet[] wallets = number % 10 == 0 ? [one, other] : [number % 2 == 0 ? one : other];
-                await Task.WhenAll(wallets.Select(wallet => wallet.Pay($"order {number}", payees[number], cancellation)));
-            });
-            output.WriteLine($"the replicas: {watch.Elapsed.TotalSeconds:0.0} s");
+                Assert.True(watch.Elapsed < Eventually.Limit * (1 + (Orders / 10)), $"{open.Count} orders do not end");
+                using var kill = new CancellationTokenSource(Life, TimeProvider.System);
+                using var node = new NodeApi(address, NodeProcess.Token, TimeProvider.System);
+                using var wallet = new BloomWallet(node, network.Payer);
+                var options = new ParallelOptions { MaxDegreeOfParallelism = 20, CancellationToken = kill.Token };
+                var death = await Record.ExceptionAsync(() => Parallel.ForEachAsync(open.Keys.Order(), options, async (number, stop) =>
+                {
+                    await wallet.Pay($"order {number}", payees[number], stop);
+                    open.TryRemove(number, out _);
+                }));
+                Assert.True(death is null or OperationCanceledException, $"{death}");
+            }
+
+            return lives;
         }
 
         async Task PayInBrowser()
