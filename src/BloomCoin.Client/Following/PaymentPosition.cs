@@ -19,7 +19,7 @@ namespace BloomCoin.Client;
 /// <param name="Height">Payments in blocks are reported up to this height.</param>
 /// <param name="Block">The hash of the block at <paramref name="Height"/>; null for a position that is only a height.</param>
 [JsonConverter(typeof(TextJsonConverter<PaymentPosition>)), TypeConverter(typeof(TextTypeConverter<PaymentPosition>))]
-public readonly partial record struct PaymentPosition(int Final, int Height, Hash256? Block) : ITextValue<PaymentPosition>
+public readonly record struct PaymentPosition(int Final, int Height, Hash256? Block) : ITextValue<PaymentPosition>
 {
     /// <summary>The size of the details: about 28 payments. Web servers and proxies accept 8 KB for a URL or a header.</summary>
     internal const int MaxDetailBytes = 1500;
@@ -127,6 +127,14 @@ public readonly partial record struct PaymentPosition(int Final, int Height, Has
 
     static bool IParsable<PaymentPosition>.TryParse(string? s, IFormatProvider? provider, out PaymentPosition result) =>
         TryParse(s, out result);
+
+    static PaymentPosition ITextValue<PaymentPosition>.ReadFormer(FormerJson json)
+    {
+        // If the JSON has lost the hash, the final height still misses no payment.
+        var final = json.Read<int>(nameof(Final));
+        var height = json.Read<int>(nameof(Height));
+        return json.HasHash(nameof(Block)) ? new(final, height, json.ReadValue<Hash256>(nameof(Block))) : At(final);
+    }
 }
 
 /// <summary>A block by height and hash.</summary>

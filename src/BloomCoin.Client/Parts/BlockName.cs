@@ -9,7 +9,7 @@ namespace BloomCoin.Client;
 
 /// <summary>Identifies a block by its height on the best chain, or by its hash on any branch.</summary>
 [JsonConverter(typeof(TextJsonConverter<BlockName>)), TypeConverter(typeof(TextTypeConverter<BlockName>))]
-public readonly partial record struct BlockName(int? Height, Hash256 Hash) : ITextValue<BlockName>
+public readonly record struct BlockName(int? Height, Hash256 Hash) : ITextValue<BlockName>
 {
     /// <summary>Parses a height or the 64 hexadecimal digits of a hash.</summary>
     public static bool TryParse(string? text, out BlockName name)
@@ -43,6 +43,9 @@ public readonly partial record struct BlockName(int? Height, Hash256 Hash) : ITe
     static string ITextValue<BlockName>.Form => "the height or the hash of a block";
 
     static bool IParsable<BlockName>.TryParse(string? s, IFormatProvider? provider, out BlockName result) => TryParse(s, out result);
+
+    static BlockName ITextValue<BlockName>.ReadFormer(FormerJson json) =>
+        json.Has(nameof(Height)) ? new(json.Read<int>(nameof(Height)), default) : new(null, json.ReadValue<Hash256>(nameof(Hash)));
 }
 
 /// <summary>Parses bytes that are written as hexadecimal digits.</summary>
