@@ -1,19 +1,10 @@
 using BloomCoin.Abstractions;
-using BloomCoin.Chain.Amendments;
 
 namespace BloomCoin.Client.Tests.Fakes;
 
-/// <summary>One open proposal, which the test sets, scores, and a sealer that gives up every node.</summary>
+/// <summary>A sealer that gives up every node, and can lose blocks.</summary>
 internal sealed partial class FakeNode : ISealerClient
 {
-    public AmendmentView? Amendments { get; set; }
-
-    public Task<AmendmentView> GetAmendments(CancellationToken cancellation = default) =>
-        Task.FromResult(Amendments ?? throw new NotSupportedException("the test has set no amendments"));
-
-    public Task<ApprovalReport> Approve(Amendment amendment, CancellationToken cancellation = default) =>
-        Reply(new ApprovalReport(Amendments!.Open[0], null));
-
     public Task<LostReport> DeclareLost(string node, CancellationToken cancellation = default) => Reply(new LostReport(true, []));
 
     public Task<KnownNodeList> ListKnownNodes(CancellationToken cancellation = default) => Reply(new KnownNodeList([], IsFull: false));

@@ -100,7 +100,12 @@ internal sealed partial class FakeNode :
     Task<ReputationList> IReputationClient.List(bool descending, int offset, int count, CancellationToken cancellation) =>
         Answer(() => new ReputationList([.. Bans.Select(ban => new AddressReputation(ban.Address, 0, ban))], Bans.Count), cancellation);
 
-    Task<ApprovalReport> IChainClient.Approve(Amendment amendment, CancellationToken cancellation) => throw new NotSupportedException();
+    /// <summary>The definition and one open proposal, if the test sets them.</summary>
+    public AmendmentView? Amendments { get; set; }
 
-    Task<AmendmentView> IChainClient.GetAmendments(CancellationToken cancellation) => throw new NotSupportedException();
+    Task<ApprovalReport> IChainClient.Approve(Amendment amendment, CancellationToken cancellation) =>
+        Answer(() => new ApprovalReport(Amendments!.Open[0], null), cancellation);
+
+    Task<AmendmentView> IChainClient.GetAmendments(CancellationToken cancellation) =>
+        Task.FromResult(Amendments ?? throw new NotSupportedException("the test has set no amendments"));
 }
