@@ -140,7 +140,7 @@ public sealed class OrderScenario
     private object[] FindClaims(string step, string name)
     {
         if (step.Split('_')[^1] is not (("pending" or "block" or "final") and var state) || EndsWithSubmission(step)) return [];
-        Mark.TryParseHalf(name, out var parsed);
+        var parsed = Mark.ReadHalf(Convert.FromHexString(name));
         var mark = new Mark(parsed, step.Split('_')[0] switch { "other" => _digest ^ (1 << 16), "cancel" => 0, _ => _digest });
         var paid = mark.Digest == 0 ? new(1, _payer) : mark.Digest == _digest ? _payment : new(_payment.Amount + 1, _payment.Address);
         var claimant = _submitted.FindLast(own => Mark.Of(own) == mark)
