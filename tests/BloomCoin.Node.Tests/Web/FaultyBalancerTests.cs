@@ -26,7 +26,7 @@ public sealed class FaultyBalancerTests(ITestOutputHelper output)
     private static readonly TimeSpan Phase = TimeSpan.FromSeconds(4);
 
     /// <summary>How long a replica runs before it is killed.</summary>
-    private static readonly TimeSpan Life = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Life = TimeSpan.FromSeconds(3);
 
     private readonly ConcurrentDictionary<string, bool> _requests = new(), _signed = new(), _lost = new();
     private int _answers, _posts;
