@@ -126,7 +126,7 @@ internal static class ReferenceTables
             $"`{route}`" + (FormOf(operation["requestBody"]) is { } body ? $" with {body}" : ""),
             description.ElementAtOrDefault(1)?.TrimEnd('.') ?? "",
             FormOf(success.Value) ?? success.Key,
-            $"{operation["summary"]}. {description[0]}".Trim());
+            $"{operation["summary"]}.");
 
     /// <summary>Returns the record of a body, or else its media type; null without a body.</summary>
     private static string? FormOf(JsonNode? message)
