@@ -41,7 +41,9 @@ public sealed class JobRehearsalTests : IAsyncLifetime
         var mode = Manifests.Jobs[0].Pod.Volumes.Single(volume => volume.Name == "scripts").ConfigMap.DefaultMode;
         GuidePage.Run("chmod", [Convert.ToString(mode!.Value, 8), .. Directory.GetFiles(_pod.Path("scripts"))]);
 
-        await Plant(NetworkName.Read(_pod.Path("network/network.json")).Parameters!);
+        var compute = Manifests.WorkloadNamed("compute");
+        _pod.Write("network.json", Environment.Files(compute, compute.Silo)["/network/network.json"]);
+        await Plant(NetworkName.Read(_pod.Path("network.json")).Parameters!);
         await Sql("CREATE TABLE note AS SELECT 'before' AS text");
     }
 
