@@ -55,7 +55,7 @@ public sealed class EmulatedTests : IAsyncDisposable
     [Fact]   // Wine cannot create the key of the certificate
     public async Task Under_Wine_a_private_network_is_refused_and_bloom_shows_the_reason_from_the_log()
     {
-        Assert.Contains("docs/platforms.md", await _network.Create(Platform.Wine, sealers: 2, "--private"), StringComparison.Ordinal);
+        Assert.Contains("bloom network run shop", await _network.Create(Platform.Wine, sealers: 2, "--private"), StringComparison.Ordinal);
 
         var lines = await Platform.Wine.Run(
             _network.Folder, Platform.Bloom, ["network", "run", "shop"], code: 1, ("BLOOM_NETWORK_OFFSET", "-3000"));

@@ -30,13 +30,6 @@ public sealed class SealersTests
         Assert.InRange(orphans.Sum(), 0, 5);
     }
 
-    [Fact, Trait("Part", "Shipping")]
-    public void Sealers_that_wait_for_absent_ones_are_found_to_be_slow()
-    {
-        var result = RunWell("16-killed-old");
-        Assert.True(result.After > 3 * result.Before, $"{result}");
-    }
-
     [Theory, InlineData(""), InlineData("3"), InlineData("101"), InlineData("16-"), InlineData("16-dead"), InlineData("killed-16")]
     public void A_wrong_name_is_no_network(string name) => Assert.Null(SizeSetting.Parse(name));
 

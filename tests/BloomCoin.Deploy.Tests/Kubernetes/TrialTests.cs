@@ -47,7 +47,7 @@ public sealed class TrialTests : IDisposable
         Assert.Contains($"kind create cluster --name bloomcoin {kubeconfig}", Calls);
         Assert.All(ClusterCalls, call => Assert.StartsWith($"kubectl {kubeconfig} --context kind-bloomcoin ", call));
         Assert.Matches("network new .* --coins 1000000 --min-block-time 200ms", Read("calls"));
-        Assert.Matches("(?m)^dev bloom pay .* --wait$", Read("calls"));
+        Assert.Matches("(?m)^dev bloom pay .* 1$", Read("calls"));
         Assert.Single(Calls, IsResume);
         Assert.Empty(MistakeTests.Findings(Read("manifests.yaml")));
         Assert.All(Applied.Silos, silo => Assert.Equal("read", silo.Silo.Env.Single(one => one.Name == Rights).Value));

@@ -86,6 +86,26 @@ public sealed class ShopTests(ShopNode network)
         Assert.Equal((2, true), (code, lines.Contains("the orders belong to the network 7777", StringComparison.Ordinal)));
     }
 
+    [Fact]
+    public void A_folder_from_before_a_delivery_issues_the_same_voucher_and_another_shop_does_not()
+    {
+        var folder = StoreFolder.Create("bloom-orders-");
+        var (own, order) = (Path.Combine(folder.FullName, "own"), new Shop.Order("0123456789ABCDEF", Coin));
+        var first = Deliver(own);
+        File.Delete(Assert.Single(Directory.GetFiles(own, "*.voucher")));
+
+        Assert.Equal(first, Deliver(own));
+        Assert.NotEqual(first, Deliver(Path.Combine(folder.FullName, "other")));
+        folder.Delete(recursive: true);
+
+        string? Deliver(string path)
+        {
+            var orders = new Shop.Orders(path);
+            Assert.True(orders.TryDeliver(order));
+            return orders.FindVoucher(order);
+        }
+    }
+
     /// <summary>Pays 13 for a voucher of 10, and returns whether the shop has come as far as the effect after which it is killed.</summary>
     private async Task<bool> Buy(BloomWallet customer, int effect)
     {
