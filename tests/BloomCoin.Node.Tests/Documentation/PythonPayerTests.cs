@@ -72,7 +72,7 @@ public sealed class PythonPayerTests(ShopNode shop) : IAsyncLifetime
     {
         await using var proxy = await ReverseProxy.Start(Browser.At(shop.Node));
         var (answers, other) = (0, new string('7', 64));
-        proxy.Intercept = (context, _) => AnswerAsForeigner(context);
+        proxy.Intercept = (context, _) => ++answers % 3 == 1 ? AnswerAsForeigner(context) : null;
         var genesis = (await shop.Api.Get("network", ApiJson.Default.NetworkFacts)).Genesis;
         var setUp = $"""
             import os, time
@@ -87,9 +87,8 @@ public sealed class PythonPayerTests(ShopNode shop) : IAsyncLifetime
         var bound = $"{OpenJournal}{setUp}old.execute(\"CREATE TABLE network AS SELECT '{other}' AS genesis\")\n";
         Assert.Contains("belongs to the network 7777", (await Run(["two", "cancel"], bound)).Lines, StringComparison.Ordinal);
 
-        Task? AnswerAsForeigner(HttpContext context)
+        Task AnswerAsForeigner(HttpContext context)
         {
-            if (++answers % 3 != 1) return null;
             context.Response.Headers["Bloom-Network"] = other;
             context.Response.Headers.RetryAfter = "7";
             var name = context.Request.Query["names"].ToString().Split(',')[0];
