@@ -21,6 +21,10 @@ public sealed record ExpectedNetwork([property: Id(0)] string Genesis)
 [GenerateSerializer, Immutable, Alias("network.silo.v1"), EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SiloNetwork([property: Id(0)] string Name, [property: Id(1)] string Genesis, [property: Id(2)] string Address)
 {
+    /// <summary>The silos that its cluster has or has had. Of two silos of one node, at least one lists the other.</summary>
+    [Id(3)]
+    public SiloAddress[] Members { get; init; } = [];
+
     public override string ToString() => $"{Name} ({Genesis}) at {Address}";
 }
 

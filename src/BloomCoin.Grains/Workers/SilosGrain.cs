@@ -24,5 +24,5 @@ internal sealed class SilosGrain(IClusterMembershipService membership, ISiloMeta
            },
     ]);
 
-    public Task<SiloNetwork> GetNetwork() => Task.FromResult(network.Own);
+    public Task<SiloNetwork> GetNetwork() => Task.FromResult(network.Own with { Members = [.. membership.CurrentSnapshot.Members.Keys] });
 }

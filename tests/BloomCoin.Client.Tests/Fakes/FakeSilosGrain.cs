@@ -9,5 +9,5 @@ internal sealed class FakeSilosGrain(FakeNode node, ILocalSiloDetails silo) : Gr
     public Task<ActiveSilo[]> List() => Task.FromResult<ActiveSilo[]>([new(silo.SiloAddress, silo.Name, DateTimeOffset.UnixEpoch)]);
 
     public Task<SiloNetwork> GetNetwork() =>
-        Task.FromResult(new SiloNetwork(node.Network, $"{node.Best[0]}", $"{silo.GatewayAddress.Endpoint}"));
+        Task.FromResult(new SiloNetwork(node.Network, $"{node.Best[0]}", $"{silo.GatewayAddress.Endpoint}") { Members = [silo.SiloAddress] });
 }
