@@ -96,11 +96,6 @@ public sealed class FileJournal(string path) : IPaymentJournal
     private static bool IsIntact(ReadOnlySpan<byte> line) =>
         line.Length > ChecksumLength && line[ChecksumLength] == ' ' && line.StartsWith(ChecksumOf(line[(ChecksumLength + 1)..]));
 
-    /// <summary>
-    /// Returns whether another program has locked the file: EWOULDBLOCK of Linux and macOS, or the sharing violation of Windows.
-    /// </summary>
-    private static bool IsLocked(IOException failure) => failure.HResult is 11 or 35 or unchecked((int)0x80070020);
-
     private async Task<FileStream> Open(CancellationToken cancellation)
     {
         for (var attempt = 1; ; attempt++)
@@ -113,7 +108,7 @@ public sealed class FileJournal(string path) : IPaymentJournal
             {
                 throw Lost("is gone");
             }
-            catch (IOException failure) when (IsLocked(failure) && attempt < LockAttempts)
+            catch (IOException failure) when (DurableFile.IsLocked(failure) && attempt < LockAttempts)
             {
                 await Task.Delay(LockPause, TimeProvider.System, cancellation);
             }

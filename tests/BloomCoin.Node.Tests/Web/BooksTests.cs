@@ -81,6 +81,8 @@ public sealed class BooksTests(ShopNode shop) : IAsyncLifetime
         Assert.Equal(["received", "5.00000000", "5.00000000"], [rows[4][3], .. rows[4][7..]]);
         Assert.Equal(1.39999684m, rows.Skip(1).Sum(row => decimal.Parse(row[7], CultureInfo.InvariantCulture)));
 
+        Assert.Contains(";-0,00000316;", (await Bloom.Run(shop.Node, "history", $"{_firm.Address}", "--statement", "--comma")).Line,
+            StringComparison.Ordinal);
         Assert.Contains(",-0.00000316,", (await Bloom.Run(shop.Node, "history", $"{_firm.Address}", "--statement")).Line,
             StringComparison.Ordinal);
         var words = (await Bloom.Run(shop.Node, "history", $"{_firm.Address}", "--count", "1")).Line.Split(' ');

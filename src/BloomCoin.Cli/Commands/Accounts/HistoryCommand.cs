@@ -33,6 +33,7 @@ public static class HistoryCommand
             Description = "Print a table with a row for each payment and fee, as in bloom history ADDRESS --statement > statement.csv",
         };
         var csv = new Option<bool>("--csv") { Description = "Print a table with a row for each transaction" };
+        var comma = new Option<bool>("--comma") { Description = "Write the table with decimal commas, and semicolons between the cells" };
         var from = new Option<string?>("--from")
         {
             Description = "The table's first day in UTC, such as 2026-03-01, or its first minute or second: 2026-01-01T00:00:00+01:00",
@@ -43,15 +44,16 @@ public static class HistoryCommand
             Description = "The table's last day in UTC, such as 2026-03-31, or its last minute or second: 2026-12-31T23:59:59+01:00",
             HelpName = "DAY",
         };
-        var command = new Verb("history", Description, Example) { address, count, json, statement, csv, from, to };
+        var command = new Verb("history", Description, Example) { address, count, json, statement, csv, comma, from, to };
         command.Validators.Add(result =>
         {
             var isPage = result.GetValue(json) || result.GetResult(count) is { Implicit: false };
             if (result.GetValue(csv) && isPage) result.AddError("--csv cannot be combined with --json or --count");
             if (result.GetValue(statement) && (isPage || result.GetValue(csv)))
                 result.AddError("--statement cannot be combined with --csv, --json or --count");
-            if ((result.GetResult(from) ?? result.GetResult(to)) is not null && !result.GetValue(statement) && !result.GetValue(csv))
-                result.AddError("--from and --to need --statement or --csv");
+            if (result.GetValue(statement) || result.GetValue(csv)) return;
+            if ((result.GetResult(from) ?? result.GetResult(to)) is not null) result.AddError("--from and --to need --statement or --csv");
+            if (result.GetValue(comma)) result.AddError("--comma needs --statement or --csv");
         });
         command.SetAction((parsed, cancellation) => NodeCommand.ReadAccount(context, node, parsed, async api =>
         {
@@ -59,8 +61,8 @@ public static class HistoryCommand
             if (parsed.GetValue(statement) || parsed.GetValue(csv))
             {
                 var route = $"{path}/{(parsed.GetValue(csv) ? "history" : "statement")}.csv";
-                var table = await new NodeTable(api.Reader, route, parsed.GetValue(from), parsed.GetValue(to)).Read(cancellation);
-                await context.Output.WriteAsync(table, CancellationToken.None);
+                var table = new NodeTable(api.Reader, route, parsed.GetValue(from), parsed.GetValue(to), parsed.GetValue(comma));
+                await context.Output.WriteAsync(await table.Read(cancellation), CancellationToken.None);
                 return;
             }
 
