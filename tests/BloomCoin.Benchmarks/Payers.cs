@@ -12,7 +12,7 @@ internal sealed class Payers : IDisposable
 
     public static readonly int Count = Sizes.Peers(1000);
 
-    private static readonly bool HasMarks = Environment.GetEnvironmentVariable("BLOOM_BENCH_MARKS") != "no";
+    private static readonly bool UsesMarks = Environment.GetEnvironmentVariable("BLOOM_BENCH_MARKS") != "no";
 
     private readonly PrivateKey[] _keys = [.. Enumerable.Range(0, Count).Select(_ => PrivateKey.Generate())];
 
@@ -23,12 +23,14 @@ internal sealed class Payers : IDisposable
     private int _paid;
 
     /// <summary>Defines a network whose coins belong to the first owner.</summary>
-    public Payers(IEnumerable<PrivateKey> sealers, DateTimeOffset since, uint blockTime = 5, int? quorum = null, uint? minBlockTimeMs = null)
+    public Payers(
+        IEnumerable<PrivateKey> sealers, DateTimeOffset since, uint blockTime = 5, int? quorum = null, uint? minBlockTimeMs = null,
+        bool hasMarks = true)
     {
         Network = ChainParameters.Sealed(new NetworkDefinition("bench", (uint)since.ToUnixTimeSeconds(), blockTime, [.. sealers.Select(key => key.Address)], [], [])
         {
             Quorum = quorum,
-            HasClaims = HasMarks,
+            HasClaims = hasMarks && UsesMarks,
             MinBlockTimeMs = minBlockTimeMs,
             Reward = Rewards.At(1),
             Allocations = [.. Enumerable.Repeat(new TransactionOutput(Constants.MaxAmount / 100, _keys[0].Address), 100)],
@@ -96,16 +98,17 @@ internal sealed class Payers : IDisposable
 
     /// <summary>Returns a mark that looks as random as a wallet's; none with BLOOM_BENCH_MARKS=no, which an older node needs.</summary>
     public static TransactionOutput[] MarkOf(OutPoint spent) =>
-        HasMarks ? [new(0, DoubleSha256.Of([.. spent.TxId.ToArray(), .. BitConverter.GetBytes(spent.Index)]))] : [];
+        UsesMarks ? [new(0, DoubleSha256.Of([.. spent.TxId.ToArray(), .. BitConverter.GetBytes(spent.Index)]))] : [];
 
     public void Dispose() => Array.ForEach(_keys, key => key.Dispose());
 
     private Transaction Pay(int owner, Hash256 to, ulong price) => Pay(_keys[owner], _coins[owner], to, price);
 
-    private static Transaction Pay(PrivateKey key, Queue<(OutPoint Output, ulong Amount)> coins, Hash256 to, ulong price)
+    private Transaction Pay(PrivateKey key, Queue<(OutPoint Output, ulong Amount)> coins, Hash256 to, ulong price)
     {
         var (output, amount) = coins.Dequeue();
-        TransactionOutput[] outputs = [.. MarkOf(output), new(price, to), new(amount - price - Fee, key.Address)];
+        TransactionOutput[] outputs =
+            [.. Network.Definition!.HasClaims ? MarkOf(output) : [], new(price, to), new(amount - price - Fee, key.Address)];
         var payment = key.Sign(Transaction.Create([new(output, default)], outputs));
         coins.Enqueue((new(payment.Id, (uint)outputs.Length - 1), amount - price - Fee));
         return payment;

@@ -55,6 +55,7 @@ if (Array.IndexOf(args, NeoFolder) is >= 0 and var at)
 
 // Each benchmark also measures a baseline and prints the ratio: the speed of a machine varies, the ratio hardly does.
 var isQuick = args.Contains(Quick);
+var baseline = Environment.GetEnvironmentVariable("BLOOM_BENCH_BASELINE");
 var kernels = new Kernels(isQuick);
 Benchmark[] benchmarks =
 [
@@ -80,6 +81,10 @@ Benchmark[] benchmarks =
     new("relay", RelayBenchmark.Run, Smoke.WithPostgreSql),
     new("latency", LatencyBenchmark.Run, Smoke.WithPostgreSql),
     new("neo", () => NeoBenchmark.Run(neo!)) { Lack = NeoBenchmark.FindLack(neo) },
+    new("baseline", () => NeoBenchmark.RunBeside(baseline!))
+    {
+        Lack = File.Exists(baseline) ? null : "BLOOM_BENCH_BASELINE must name the BloomCoin.Node.dll of an earlier release",
+    },
     new("overload", OverloadBenchmark.Run, Smoke.WithPostgreSql),
     new("readers", ReadersBenchmark.Run, Smoke.WithPostgreSql),
     new("burst", () => ThroughputBenchmark.RunBurst(Environment.GetEnvironmentVariable("BLOOM_BENCH_SEALERS")), Smoke.Alone),

@@ -6,9 +6,9 @@ using BloomCoin.Testing.Processes;
 namespace BloomCoin.Benchmarks.Comparison;
 
 /// <summary>Sealers on SQLite that do not trust this machine's address.</summary>
-internal sealed class BloomContestant(Deployment network) : IContestant
+internal sealed class BloomContestant(string name, Deployment network) : IContestant
 {
-    public string Name => "BloomCoin";
+    public string Name => name;
 
     public long Fee => (long)Payers.Fee;
 
@@ -17,15 +17,16 @@ internal sealed class BloomContestant(Deployment network) : IContestant
     /// <summary>Starts a network. It has fast blocks if the block time is below two seconds.</summary>
     /// <param name="blockMs">The block time.</param>
     /// <param name="coins">The payments that can be pending without spending each other's change.</param>
-    public static async Task<IContestant> Start(uint blockMs, int coins)
+    /// <param name="baseline">See <see cref="NetworkPlan.Baseline"/>.</param>
+    public static async Task<IContestant> Start(uint blockMs, int coins, string? baseline = null)
     {
-        var plan = new NetworkPlan(IContestant.Validators);
+        var plan = new NetworkPlan(IContestant.Validators) { Baseline = baseline };
         plan = blockMs < plan.BlockTime * 1000 ? plan with { MinBlockTimeMs = blockMs } : plan with { BlockTime = blockMs / 1000 };
         var network = await Deployment.OnSqlite(plan, Deployment.Untrusting);
         try
         {
             await network.DivideCoins(coins);
-            return new BloomContestant(network);
+            return new BloomContestant(baseline is null ? "BloomCoin" : "the baseline", network);
         }
         catch
         {

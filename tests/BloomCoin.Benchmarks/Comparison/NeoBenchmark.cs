@@ -1,10 +1,11 @@
 using BloomCoin.Benchmarks.Payments;
+using BloomCoin.Benchmarks.Sync;
 
 namespace BloomCoin.Benchmarks.Comparison;
 
 /// <summary>
-/// Compares BloomCoin with Neo: four validators of each get the same payments, block time and warm-up, in turns. A payment is final when it
-/// is final on all four. Every payment and balance is checked.
+/// Compares BloomCoin with Neo, or with an earlier release: four validators of each get the same payments, block time and warm-up, in
+/// turns. A payment is final when it is final on all four. Every payment and balance is checked.
 /// </summary>
 /// <remarks>
 /// The speed of a machine drifts within minutes. So both systems stay warm, and the processes of one are paused while the other has its
@@ -37,6 +38,11 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
     /// <summary>The highest rate that the system has held.</summary>
     private int _held;
 
+    /// <summary>Starts the other system, with a block time and the coins that BloomCoin's payers get.</summary>
+    private delegate Task<IContestant> Rival(uint blockMs, int coins);
+
+    private string Name => system.Name;
+
     /// <summary>Returns what to do if a folder does not have Neo's node; null if it has.</summary>
     public static string? FindLack(string? folder)
     {
@@ -49,16 +55,21 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
             """;
     }
 
-    public static async Task Run(string folder)
+    public static Task Run(string folder) => Run((blockMs, _) => NeoContestant.Start(folder, blockMs));
+
+    /// <param name="baseline">See <see cref="NetworkPlan.Baseline"/>.</param>
+    public static Task RunBeside(string baseline) => Run((blockMs, coins) => BloomContestant.Start(blockMs, coins, baseline));
+
+    private static async Task Run(Rival rival)
     {
-        Console.WriteLine(
-            "| load | system | final/s | final, ms: p50 | p99 | blocks/s | cores of a validator | resident MB | private MB |");
-        Console.WriteLine("|---|---|---|---|---|---|---|---|---|");
+        Console.WriteLine("| load | system | final/s | final, ms: p50 | p99 | blocks/s | cores of a validator | resident MB | private MB "
+            + "| KB that it writes for a payment |");
+        Console.WriteLine("|---|---|---|---|---|---|---|---|---|---|");
         try
         {
             var (isSteady, isRising) = (RowFilter.HasPart("steady"), RowFilter.HasPart("capacity"));
-            if (RowFilter.HasPart("burst")) await CompareBurst(folder);
-            if (isSteady || isRising) await CompareWarm(folder, isSteady, isRising);
+            if (RowFilter.HasPart("burst")) await CompareBurst(rival);
+            if (isSteady || isRising) await CompareWarm(rival, isSteady, isRising);
         }
         catch (TimeoutException stall)
         {
@@ -68,18 +79,19 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
     }
 
     /// <remarks>Neo starts second, so that its pauses stay below the minute after which it drops a silent peer.</remarks>
-    private static async Task CompareWarm(string folder, bool isSteady, bool isRising)
+    private static async Task CompareWarm(Rival rival, bool isSteady, bool isRising)
     {
-        await using var bloom = await BloomContestant.Start(BlockMs, isRising ? CapacityCoins : Payers.Count);
+        var coins = isRising ? CapacityCoins : Payers.Count;
+        await using var bloom = await BloomContestant.Start(BlockMs, coins);
         var warming = WarmUp(bloom);
         await Task.WhenAny(warming, Task.Delay(HeadStart, TimeProvider.System));
-        await using var neo = await NeoContestant.Start(folder, BlockMs);
-        var (theirs, ours) = (await WarmUp(neo), await warming);
+        await using var other = await rival(BlockMs, coins);
+        var (theirs, ours) = (await WarmUp(other), await warming);
         if (isSteady)
         {
             for (var run = 0; run < Runs; run++)
                 Print($"{Rate} a second, blocks of {BlockMs} ms", await theirs.TakeTurn(), await ours.TakeTurn());
-            await Task.WhenAll(neo.Processes.Concat(bloom.Processes).Select(process => process.Continue()));
+            await Task.WhenAll(other.Processes.Concat(bloom.Processes).Select(process => process.Continue()));
             await theirs.CheckBalances();
             await ours.CheckBalances();
             await Task.WhenAll(theirs.Pause(), ours.Pause());
@@ -88,9 +100,9 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
         if (isRising) await CompareCapacity(theirs, ours);
     }
 
-    private static async Task CompareBurst(string folder) => Print(
+    private static async Task CompareBurst(Rival rival) => Print(
         $"a burst of {Burst}, blocks of {BurstBlockMs} ms",
-        await MeasureBurst(NeoContestant.Start(folder, BurstBlockMs)),
+        await MeasureBurst(rival(BurstBlockMs, Burst)),
         await MeasureBurst(BloomContestant.Start(BurstBlockMs, Burst)));
 
     /// <summary>Raises the load in steps. The systems take turns, and each leaves at the first rate that it does not hold.</summary>
@@ -105,13 +117,13 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
             }
         }
 
-        Console.WriteLine($"The highest rate with a p99 below {HeldBelowMs} ms: Neo {theirs._held}, BloomCoin {ours._held}; "
-            + $"relative to Neo {(double)ours._held / theirs._held:0.0}");
+        Console.WriteLine($"The highest rate with a p99 below {HeldBelowMs} ms: {theirs.Name} {theirs._held}, {ours.Name} {ours._held}; "
+            + $"relative to {theirs.Name} {(double)ours._held / theirs._held:0.0}");
     }
 
     private static void Print(string title, Row theirs, Row ours)
     {
-        var ratios = new Row("relative to Neo", [.. ours.Figures.Zip(theirs.Figures, (one, other) => one / other)]);
+        var ratios = new Row($"relative to {theirs.Name}", [.. ours.Figures.Zip(theirs.Figures, (one, other) => one / other)]);
         foreach (var row in new[] { theirs, ours, ratios }) row.Print(title);
     }
 
@@ -181,12 +193,16 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
 
         var load = system.Sign(orders, together);
         if (perSecond is not null) (load.LookEvery, load.StallTimeout) = (TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(20));
+        var written = CountWritten();
         await load.Run(connections: perSecond is null ? 8 : 64, perSecond);
+        var kilobytes = (CountWritten() - written) / 1000.0 / IContestant.Validators / count;
         double[] megabytes = [system.Processes.Average(one => one.WorkingSet) / 1e6, system.Processes.Average(PrivateMemory.MegabytesOf)];
         var (seconds, final) = (load.Duration.TotalSeconds, await load.ReadFinal());
         var (blocks, cores) = (load.Steps.Count - 1, load.Processes.Average(process => process.Cores));
-        return new(system.Name, [count / seconds, final.Quantile(0.5), final.Quantile(0.99), blocks / seconds, cores, .. megabytes]);
+        return new(Name, [count / seconds, final.Quantile(0.5), final.Quantile(0.99), blocks / seconds, cores, .. megabytes, kilobytes]);
     }
+
+    private long CountWritten() => AgedBenchmark.Counters.Of([.. system.Processes.Select(process => $"{process.Id}")], size: 0).Flushed;
 
     /// <summary>Each round has all accounts in a new order, because a fixed order would always miss Neo's cache of keys.</summary>
     private IEnumerable<Order> DrawOrders()

@@ -20,6 +20,7 @@ internal sealed class Deployment : IAsyncDisposable
     private readonly PrivateKey[] _keys;
     private readonly List<Link> _links = [];
     private readonly SealerAgents? _agents;
+    private readonly string[] _program;
 
     /// <summary>Immutable, because a node may join while a load reads the processor times.</summary>
     private ImmutableList<(string Name, NodeUnderTest Process)> _processes = [];
@@ -28,10 +29,10 @@ internal sealed class Deployment : IAsyncDisposable
 
     private Deployment(NetworkPlan plan)
     {
-        _agents = plan.Agents;
+        (_agents, _program) = (plan.Agents, plan.Baseline is null ? NodeUnderTest.Program : ["dotnet", plan.Baseline]);
         _keys = [.. Enumerable.Range(0, plan.Sealers).Select(_ => PrivateKey.Generate())];
         int? quorum = plan.HasVotes ? NetworkDefinition.SmallestQuorum(plan.Sealers) : null;
-        Payers = new Payers(_keys, TimeProvider.System.GetUtcNow(), plan.BlockTime, quorum, plan.MinBlockTimeMs);
+        Payers = new Payers(_keys, TimeProvider.System.GetUtcNow(), plan.BlockTime, quorum, plan.MinBlockTimeMs, plan.Baseline is null);
         File.WriteAllText(NetworkFile, Payers.Network.Definition!.ToJson());
     }
 
@@ -175,7 +176,7 @@ internal sealed class Deployment : IAsyncDisposable
             ? []
             : ["--Bloom:Mining:Enabled=true", $"--Bloom:Mining:KeyFile={data}.key", "--Bloom:Mining:GuardEmptyStore=false"];
         var node = await NodeUnderTest.Ready(
-            program ?? NodeUnderTest.Program,
+            program ?? _program,
             [$"--Bloom:Network={NetworkFile}", $"--Bloom:Http:Token={Token}", $"--Bloom:DataDirectory={data}", .. mining, .. settings]);
         _processes = _processes.Add((name, node));
         return node;
