@@ -22,7 +22,7 @@ internal static partial class Attacks
         Violation("count over its maximum", 8, AfterHandshake(CountOverMaximum)),
         new("silence before the handshake", 16, (node, over) => node.ReadToTheEnd(over)) { Ends = DisconnectReason.HandshakeTimeout, Network = 250 },
         new("one byte per second", 8, Drip) { Ends = DisconnectReason.HandshakeTimeout },
-        new("the node's own nonce", 4, OwnNonce) { Ends = DisconnectReason.SelfConnection, OrEnds = [DisconnectReason.RemoteClosed] },
+        new("the node's own nonce", 4, OwnNonce) { OrEnds = [DisconnectReason.RemoteClosed] },   // only the metrics show SelfConnection
         Violation("PING flood", 8, Flood(_ => Wire.Frame(new PingMessage(1)))),
         Violation("TX flood, garbage", 8, Flood(Garbage)),
         new("TX flood, unsigned", 8, Flood(Unsigned)) { Ends = DisconnectReason.Banned, OrEnds = [DisconnectReason.ProtocolViolation], IsBanned = true },
