@@ -143,12 +143,12 @@ find_warnings() {
         <<<"$offer$rights$addresses" || true
 }
 
-# describe_disk PARAMETERS. Azure gives IOPS by the size. A payment needs 30 and the commits 100 (docs/operations.md, "Which disk").
+# describe_disk PARAMETERS. Azure gives IOPS by the size. A payment needs 40 and the commits 100 (docs/operations.md, "Which disk").
 describe_disk() {
     jq --raw-output '
         (.postgresStorageGb // if .size == "trial" then 32 else 256 end) as $size
         | { "32": 120, "64": 240, "128": 500, "256": 1100, "512": 2300, "1024": 5000 }["\($size)"] // empty
-        | ((. - 100) / 30 | floor) as $rate
+        | ((. - 100) / 40 | floor) as $rate
         | "a disk of \($size) GiB has \(.) IOPS: payments slow down to \(if $rate > 0 then "about \($rate)" else "under 1" end) a second "
             + "when the chain has outgrown the memory of the database. Raise postgresStorageGb for more"' <<<"$1"
 }

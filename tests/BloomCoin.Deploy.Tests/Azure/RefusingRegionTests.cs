@@ -35,7 +35,7 @@ public sealed class RefusingRegionTests : IDisposable
     public static TheoryData<string, string, string> Notices => new()
     {
         { "up", ".", "32 GiB has 120 IOPS: payments slow down to under 1 a second" },
-        { "up --size production", ".", "1100 IOPS: payments slow down to about 33 a second" },
+        { "up --size production", ".", "1100 IOPS: payments slow down to about 25 a second" },
         { "up", """.policies.quotaId = "FreeTrial_2014-09-01" """, "warning: this subscription runs on credits, which exclude ACR Tasks" },
         { "up", ".policies = null", "warning: some subscriptions lack ACR Tasks" },
         { "up", """.policies.spendingLimit = "On" """, "warning: the subscription has a spending limit" },
