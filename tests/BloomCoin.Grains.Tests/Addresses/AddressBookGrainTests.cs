@@ -64,7 +64,11 @@ public sealed class AddressBookGrainTests
         var peer = IPEndPoint.Parse("8.1.1.1:8333");
         await Add(cluster, "9.9.9.9", ["8.1.1.1:8333"]);
         await cluster.Book.AsReference<IScoreFeed>().Add([("8.1.1.1", 0.05, cluster.Time.GetUtcNow())]);
-        Assert.Empty(await cluster.Book.Select(Any));
+        await Eventually.Passes(async () =>   // the report is a one-way call, which a later call can overtake
+        {
+            await cluster.Book.Left(peer);   // ends the reservation of an earlier try
+            Assert.Empty(await cluster.Book.Select(Any));
+        });
 
         cluster.Time.Advance(TimeSpan.FromHours(1));   // the score recovers to 0.15
         Assert.Equal([peer], await cluster.Book.Select(Any));
