@@ -2,6 +2,7 @@ using BloomCoin.Gateway.Addresses;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering.Addresses;
 using BloomCoin.Peering.Protocol;
+using BloomCoin.Testing;
 
 namespace BloomCoin.Gateway.Tests.Addresses;
 
@@ -92,12 +93,20 @@ public sealed class AddressIntakeTests
         for (var round = 0; round < 2; round++)
         {
             await pair.Peer.Send(Wire.GetAddr(), Wire.GetAddr());
-            while ((await pair.Peer.Next()).Type != MessageType.Addr)
-            {
-            }
-
-            await pair.Peer.ExpectAnswerToPing();
+            var early = await CountAnswersUntilPong();
+            var session = pair.Peer.Session!;
+            await Eventually.True("the gateway has sent its answers", () => session.Answers.IsIdle && session.Connection.Unsent == 0);
+            Assert.Equal(1, early + await CountAnswersUntilPong());
             pair.Time.Advance(PeerAddresses.AnswerEvery);
+        }
+
+        // Skips other messages, because the gateway announces its tip at any moment.
+        async Task<int> CountAnswersUntilPong()
+        {
+            await pair.Peer.Send(Wire.Ping(1));
+            var answers = 0;
+            while ((await pair.Peer.Next()).Type is var type && type != MessageType.Pong) answers += type == MessageType.Addr ? 1 : 0;
+            return answers;
         }
     }
 
