@@ -32,7 +32,7 @@ public sealed partial class SourceTests
     public void Time_and_chance_come_from_outside() => Rule.Check(
         "Time and chance come from outside, so that tests and the simulation control them.",
         "Take a TimeProvider or a Random as a parameter.",
-        Matching(HiddenTimeOrChance()).Except(["src/BloomCoin.Node/Hosting/ThreadPoolWidth.cs: Thread.Sleep("]));
+        Matching(HiddenTimeOrChance()).Except(["src/BloomCoin.Node/Hosting/Machine/ThreadPoolWidth.cs: Thread.Sleep("]));
 
     // dotnet format checks this too, but needs a minute for it.
     [Fact]
@@ -73,7 +73,7 @@ public sealed partial class SourceTests
     [Fact]   // OrleansLog only passes on the messages of Orleans
     public void Logs_are_written_by_generated_methods_only()
     {
-        const string OfOrleans = "src/BloomCoin.Node/Hosting/OrleansLog.cs: log.Log(";
+        const string OfOrleans = "src/BloomCoin.Node/Hosting/Reporting/OrleansLog.cs: log.Log(";
         Assert.Contains(OfOrleans, Matching(DirectLog()));
         Rule.Check(
             "Each log event has a stable number.", "Call a [LoggerMessage] method instead.", Matching(DirectLog()).Except([OfOrleans]));
