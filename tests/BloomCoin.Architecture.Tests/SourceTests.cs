@@ -17,6 +17,7 @@ public sealed partial class SourceTests
         Texts.Where(file => Lines(file.Value) > LongestFile).Select(file => file.Key));
 
     // Files with top-level statements have no namespace. Applications reach all subjects of Client with one using directive.
+    // The folders of the two databases hold the halves of one store, and share its namespace.
     [Fact]
     public void A_namespace_is_the_path_of_its_folder() => Rule.Check(
         "A namespace is the path of its folder.", "Change the namespace, or move the file.",
@@ -24,6 +25,8 @@ public sealed partial class SourceTests
         let named = Namespace().Match(file.Value)
         where named.Success && named.Groups["name"].Value != FolderOf(file.Key)
         where named.Groups["name"].Value != "BloomCoin.Client" || !file.Key.StartsWith("src/BloomCoin.Client/", StringComparison.Ordinal)
+        where !FolderOf(file.Key).StartsWith("BloomCoin.Ledger.Storage.", StringComparison.Ordinal)
+            || named.Groups["name"].Value != "BloomCoin.Ledger.Storage"
         select $"{file.Key}: {named.Groups["name"].Value}");
 
     // The analyzer bans these members too, but a pragma can disable it. The watch of the thread pool cannot use a
