@@ -22,6 +22,10 @@ public sealed record Receipt(
     /// <summary>The proofs of earlier amendments as hexadecimal digits, oldest first; null if there are none.</summary>
     [JsonPropertyName("amendments"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Amendments { get; init; }
+
+    /// <summary>The bytes of the transaction that the first input spends, which prove the payer; null for a coinbase.</summary>
+    [JsonPropertyName("source"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Source { get; init; }
 }
 
 /// <summary>A sealer's commit.</summary>

@@ -120,7 +120,7 @@ public static class Receipts
 
     private static ReceiptProof Verify(Receipt receipt, ChainParameters network)
     {
-        var (genesis, bytes, path, headers, votes, amendments) = Decode(receipt);
+        var (genesis, bytes, path, headers, votes, amendments, source) = Decode(receipt);
         Require(genesis == network.GenesisHash, $"it is of the network {genesis}, and {network.Name} is {network.GenesisHash}");
 
         Require(Transaction.TryParse(bytes, out var transaction, out _), "transaction does not have the bytes of a transaction");
@@ -152,6 +152,7 @@ public static class Receipts
         var (height, time) = (receipt.Height - headers.Count + 1, DateTimeOffset.FromUnixTimeSeconds(header.Timestamp));
         return new ReceiptProof(transaction, height, time, signers)
         {
+            Payer = source is null ? null : ReadPayer(transaction.Inputs[0].Spends, source),
             ReplacedAt = schedule.Terms.FirstOrDefault(term => term.From > receipt.Height
                 && (term.List.Quorum != list.Quorum || !term.List.Sealers.SequenceEqual(list.Sealers)))?.From,
             RestartedAt = definition!.Changes.FirstOrDefault(entry => entry.Height - 1 > receipt.Height && MayBeRepair(entry))?.Height,
@@ -160,6 +161,12 @@ public static class Receipts
         bool MayBeRepair(SealerChange entry) =>
             entry is { Parent: not null, IsAmendment: false } && definition!.Amendments.All(proof => proof.Block != entry.Parent);
     }
+
+    /// <summary>Returns the owner of an output. The txid in the input proves the bytes of the transaction that has made it.</summary>
+    private static Hash256 ReadPayer(OutPoint spent, byte[] bytes) =>
+        Transaction.TryParse(bytes, out var source, out _) && source.Id == spent.TxId && spent.Index < source.Outputs.Count
+            ? source.Outputs[(int)spent.Index].Address
+            : throw new FormatException("source is not the transaction that the first input spends");
 
     /// <summary>Completes a trusted definition by the amendments of a receipt.</summary>
     /// <remarks>Only the last sealers can amend it. Otherwise a thief of the keys that it has replaced could bring them back.</remarks>
@@ -192,8 +199,8 @@ public static class Receipts
     }
 
     /// <exception cref="FormatException">A field is missing, or is not written as it should be.</exception>
-    private static (Hash256 Genesis, byte[] Transaction, List<Hash256> Path, List<byte[]> Headers, List<Vote> Votes, List<byte[]> Proofs)
-        Decode(Receipt receipt) =>
+    private static (Hash256 Genesis, byte[] Transaction, List<Hash256> Path, List<byte[]> Headers, List<Vote> Votes, List<byte[]> Proofs,
+        byte[]? Source) Decode(Receipt receipt) =>
     (
         ReadHash(receipt.Network, "network"),
         ReadBytes(receipt.Transaction, "transaction", length: null),
@@ -203,7 +210,8 @@ public static class Receipts
             .. ReadList(receipt.Votes, "votes", 0, VoteSet.MaxVotes)
                 .Select(vote => new Vote(ReadHash(vote?.Key, "a key"), ReadBytes(vote?.Signature, "a signature", Vote.SignatureLength))),
         ],
-        [.. ReadList(receipt.Amendments ?? [], "amendments", 0, MaxAmendments).Select(hex => ReadBytes(hex, "an amendment", null))]);
+        [.. ReadList(receipt.Amendments ?? [], "amendments", 0, MaxAmendments).Select(hex => ReadBytes(hex, "an amendment", null))],
+        receipt.Source is null ? null : ReadBytes(receipt.Source, "source", length: null));
 
     private static IReadOnlyList<T> ReadList<T>(IReadOnlyList<T>? list, string name, int least, int most)
     {
@@ -231,21 +239,20 @@ public static class Receipts
 }
 
 /// <summary>What a valid receipt proves: that a transaction is in a final block.</summary>
-/// <param name="Transaction">
-/// The transaction. Its txid does not cover its signatures, so the receipt says nothing about those, or about the payer.
-/// </param>
+/// <param name="Transaction">The transaction. Its txid does not cover its signatures, so the receipt says nothing about those.</param>
 /// <param name="Height">The height of its block.</param>
 /// <param name="Time">The timestamp of its block.</param>
 /// <param name="Sealers">The sealers that have committed that block or a later one.</param>
 public sealed record ReceiptProof(Transaction Transaction, int Height, DateTimeOffset Time, IReadOnlyList<Hash256> Sealers)
 {
-    /// <summary>The outputs that have an amount, each with its reference. The payer's change is among them.</summary>
-    public IReadOnlyList<Payee> Payees =>
-    [
-        .. Transaction.Outputs
-            .Zip(PaymentReference.ReadAll(Transaction.Outputs), (output, text) => new Payee(output.Address, output.Amount, text))
-            .Where(payee => payee.Amount > 0),
-    ];
+    /// <summary>The owner of the first input; null for a coinbase, and for a receipt without <see cref="Receipt.Source"/>.</summary>
+    public Hash256? Payer { get; init; }
+
+    /// <summary>Who was paid, with the references. If <see cref="Payer"/> is null, the change is among them.</summary>
+    public IReadOnlyList<Payee> Payees => [.. ReadOutputs().Where(output => !IsChange(output))];
+
+    /// <summary>The units that return to the payer without a reference; 0 if <see cref="Payer"/> is null.</summary>
+    public UInt128 Change => Paying.Funds.Sum(ReadOutputs().Where(IsChange));
 
     /// <summary>
     /// The height from which the definition has other sealers or another quorum; null if it has none. Keys are replaced when they are
@@ -258,4 +265,10 @@ public sealed record ReceiptProof(Transaction Transaction, int Height, DateTimeO
     /// valid, but their block may be on the branch that lost. Only a node can tell.
     /// </summary>
     public int? RestartedAt { get; init; }
+
+    private bool IsChange(Payee output) => output.Address == Payer && output.Reference is null;
+
+    private IEnumerable<Payee> ReadOutputs() => Transaction.Outputs
+        .Zip(PaymentReference.ReadAll(Transaction.Outputs), (output, text) => new Payee(output.Address, output.Amount, text))
+        .Where(payee => payee.Amount > 0);
 }

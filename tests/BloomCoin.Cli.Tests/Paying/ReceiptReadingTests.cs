@@ -10,7 +10,9 @@ public sealed class ReceiptReadingTests : IDisposable
 {
     private const int Height = 1995;
 
-    private static readonly Transaction Payment = TestBlocks.Spend(TestBlocks.Somewhere(1), 5, TestBlocks.Bob);
+    private static readonly Transaction Source = Transaction.CreateCoinbase(1, 5, TestBlocks.Alice);
+
+    private static readonly Transaction Payment = TestBlocks.Spend(new OutPoint(Source.Id, 0), 5, TestBlocks.Bob);
 
     private readonly PrivateKey _key = TestBlocks.VectorKey(0);
     private readonly ChainParameters _network;
@@ -19,7 +21,7 @@ public sealed class ReceiptReadingTests : IDisposable
     public ReceiptReadingTests()
     {
         _network = ChainParameters.Sealed(new NetworkDefinition("shop", 1_735_689_600, 5, [_key.Address], [], []) { Quorum = 1 });
-        List<Block> chain = [_network.Genesis];
+        List<Block> chain = [_network.Genesis, TestBlocks.On(_network.Genesis, 1, Source)];
         while (chain.Count < Height) chain.Add(TestBlocks.On(chain[^1], 1));
         var paid = TestBlocks.On(chain[^1], 1, Transaction.CreateCoinbase(Height, 1, TestBlocks.Alice), Payment);
         var root = MerkleRoot.Compute([.. paid.Transactions.Select(transaction => transaction.Id)], out _);
@@ -38,6 +40,7 @@ public sealed class ReceiptReadingTests : IDisposable
         Assert.NotNull(receipt);
         Assert.True(receipt.TryVerify(_network, out var proof, out var fault), fault);
         Assert.Equal((Payment.Id, Height, later + 1), (proof.Transaction.Id, proof.Height, receipt.Headers.Count));
+        Assert.Equal(TestBlocks.Alice, proof.Payer);
     }
 
     [Fact]

@@ -41,6 +41,7 @@ public sealed class ReceiptTests : IDisposable
             txid             {Vectors["receipt_proves"]!["txid"]}
             block            {Vectors["receipt_proves"]!["height"]}
             time             2026-01-01T00:03:25Z
+            payer            not in this receipt, so a payee may be the payer's change
             payee            {Definition.Sealers[1]} 12.50000000 SHOP
               reference      INV-42
 
@@ -48,12 +49,49 @@ public sealed class ReceiptTests : IDisposable
             _app.Output);
     }
 
+    [Fact]
+    public async Task A_receipt_with_its_source_proves_the_payer_and_calls_the_change_change()
+    {
+        var (receipt, proves) = (Vectors["receipt_with_source"]!, Vectors["receipt_with_source_proves"]!);
+        Assert.Equal(0, await Verify(receipt.ToJsonString(), Definition));
+        Assert.EndsWith(
+            $"""
+            payer            {proves["payer"]}
+            payee            {Definition.Sealers[1]} 12.50000000 SHOP
+              reference      INV-43
+            change           {Amount.Format((ulong)proves["change"]!)} SHOP
+
+            """.ReplaceLineEndings(),
+            _app.Output, StringComparison.Ordinal);
+
+        var bare = receipt.Deserialize(ApiJson.Default.Receipt)! with { Source = null };
+        Assert.True(bare.TryVerify(Network, out var proof, out _));
+        Assert.Equal((null, 2, UInt128.Zero), (proof.Payer, proof.Payees.Count, proof.Change));
+    }
+
+    [Fact]
+    public void No_changed_source_proves_another_payer()
+    {
+        var receipt = Vectors["receipt_with_source"].Deserialize(ApiJson.Default.Receipt)!;
+        var (source, accepted) = (Convert.FromHexString(receipt.Source!), 0);
+        for (var at = 0; at < source.Length; at++)
+        {
+            var changed = Convert.ToHexString([.. source[..at], (byte)(source[at] ^ 1), .. source[(at + 1)..]]);
+            if (!(receipt with { Source = changed }).TryVerify(Network, out var proof, out _)) continue;
+            Assert.Equal(Definition.Sealers[2], proof.Payer);
+            accepted++;
+        }
+
+        Assert.Equal(TransactionInput.SignatureLength, accepted);
+    }
+
     [Theory, MemberData(nameof(Invalid))]
     public async Task A_false_receipt_exits_1_with_the_reason(string name)
     {
         Assert.Equal((1, ""), (await Verify(Vectors["invalid_receipts"]![name]!.ToJsonString(), Definition), _app.Output));
         Assert.Matches(
-            "proves nothing: (block 4. has valid commits of [01] sealers, and needs 2|the transaction is not in the block)", _app.Error);
+            "proves nothing: (block 4. has valid commits of [01] sealers, and needs 2|the transaction is not in the block|source is not)",
+            _app.Error);
     }
 
     [Theory, InlineData(""), InlineData("null"), InlineData("[]"), InlineData("{}")]

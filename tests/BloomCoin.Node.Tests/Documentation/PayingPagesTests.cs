@@ -115,7 +115,7 @@ public sealed class PayingPagesTests(PayingPagesTests.VotingNode shared) : IClas
         using var closed = new ClosedPort();
         var (verified, lines) = await Bloom.RunAt($"{closed}", token: null, "verify", PathOf("receipt.json"), shared.Network.Network);
         Assert.True(verified == 0, lines);
-        Assert.Matches($"(?s)txid +{txid}.*payee +{_other.Address} 2.50000000 BLOOM\n +reference +INV-7", lines);
+        Assert.Matches($"(?s)txid +{txid}.*payer +\\w{{64}}\npayee +{_other.Address} 2.50000000 BLOOM\n +reference +INV-7\nchange ", lines);
     }
 
     [Fact]

@@ -65,9 +65,11 @@ internal sealed record SentPartFacts(string? Txid, string State, int? Height, st
 /// <summary>What bloom verify --json prints about a valid receipt.</summary>
 /// <param name="Sealers">The sealers whose commits are valid.</param>
 /// <param name="ReplacedAt">The height from which the definition has other sealers or another quorum; null if it has none.</param>
+/// <param name="Payer">Null if the receipt does not prove the payer. The change is then among the payees.</param>
+/// <param name="Change">What returns to the payer; null without a payer.</param>
 internal sealed record VerifiedFacts(
     string Network, string Txid, int Height, string Time, IReadOnlyList<VerifiedPayeeFacts> Payees, IReadOnlyList<string> Sealers,
-    int? ReplacedAt);
+    int? ReplacedAt, string? Payer, UInt128? Change);
 
 internal sealed record VerifiedPayeeFacts(string Address, ulong Amount, string? Reference);
 

@@ -40,9 +40,9 @@ public static class ReceiptCommand
 public static class VerifyCommand
 {
     private const string Description = """
-        Verifies a receipt without a node, and prints who was paid how much, what for, and when. A receipt does not show who paid, so the
-        payer's change is among the payees. Ends with 1 and the reason if the receipt is false or a repair of the network may have undone
-        it, and with 2 if the file cannot be read as a receipt. The same receipt can be shown twice: compare its reference with your order.
+        Verifies a receipt without a node, and prints who has paid whom, how much, what for, and when. Ends with 1 and the reason if the
+        receipt is false or a repair of the network may have undone it, and with 2 if the file cannot be read as a receipt. The same
+        receipt can be shown twice: compare its reference with your order.
         """;
 
     private const string Example = "bloom verify receipt.json shop/network.json";
@@ -85,7 +85,8 @@ public static class VerifyCommand
         var facts = new VerifiedFacts(
             network.Name, proof.Transaction.Id.ToString(), proof.Height, UtcTime.Format(proof.Time),
             [.. proof.Payees.Select(payee => new VerifiedPayeeFacts(payee.Address.ToString(), payee.Amount, payee.Reference))],
-            [.. proof.Sealers.Select(key => key.ToString())], proof.ReplacedAt);
+            [.. proof.Sealers.Select(key => key.ToString())], proof.ReplacedAt, proof.Payer?.ToString(),
+            proof.Payer is null ? null : proof.Change);
         return context.Show(facts, PayingJson.Default.VerifiedFacts, asJson, Write);
     }
 
@@ -96,12 +97,14 @@ public static class VerifyCommand
         sheet.Add("txid", facts.Txid);
         sheet.Add("block", $"{facts.Height}");
         sheet.Add("time", facts.Time);
+        sheet.Add("payer", facts.Payer is { } payer ? sheet.Address(payer) : "not in this receipt, so a payee may be the payer's change");
         foreach (var payee in facts.Payees)
         {
             sheet.Add("payee", $"{sheet.Address(payee.Address)} {sheet.Coins(payee.Amount)}");
             if (payee.Reference is not null) sheet.Add("  reference", payee.Reference);
         }
 
+        if (facts.Change > UInt128.Zero) sheet.Add("change", sheet.Coins(facts.Change.Value));
         if (facts.ReplacedAt is { } height)
             sheet.Add(
                 "warning",
