@@ -11,6 +11,7 @@ namespace BloomCoin.Keys;
 /// Reads and writes a private key as a small text file: a line "address" and a line "seed" with 64 hexadecimal digits each. # begins
 /// a comment. A byte order mark, UTF-16, blanks and other line ends do not matter. Instead of the seed, the file can have the key in the
 /// form of <c>openssl pkey</c>, with or without a password, or a line "agent" with the socket of an SSH agent that holds the key.
+/// A key that signs for another address than its own has its public key in a line "key".
 /// </summary>
 /// <remarks>
 /// Protects the file like ssh does: it is created for the owner only (mode 600), never replaces another file, and is rejected while other
@@ -24,6 +25,8 @@ public static class KeyFile
     private const int MaxLength = 4096;
 
     private const char ByteOrderMark = '\ufeff';
+
+    private const string BadNames = "it needs one line \"address\" and one line \"key\", with 64 hexadecimal digits each";
 
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
@@ -50,6 +53,28 @@ public static class KeyFile
     /// <summary>Writes a new file for a key that an SSH agent holds.</summary>
     internal static void CreateForAgent(string path, Hash256 address, string socket) => Create(path, file => file.Write(
         Encoding.UTF8.GetBytes($"# BloomCoin key: an SSH agent signs for the address\naddress {address}\nagent {socket}\n")));
+
+    /// <summary>Makes an existing file name the address of <paramref name="key"/>, and returns when that is on the disk.</summary>
+    /// <remarks>One write replaces the content, so the file keeps its owner, its permissions and its links. No password is needed.</remarks>
+    /// <param name="path">The file from which the key was read.</param>
+    /// <param name="key">The result of <see cref="PrivateKey.For"/>.</param>
+    internal static void SetAddress(string path, PrivateKey key)
+    {
+        using var file = DurableFile.OpenLocked(path, FileMode.Open);
+        using var reader = new StreamReader(file, leaveOpen: true);
+        var kept = reader.ReadToEnd().ReplaceLineEndings("\n").Split('\n')
+            .Where(line => FindLines(line, "address", out _) + FindLines(line, "key", out _) == 0);
+        var content = Encoding.UTF8.GetBytes(NameLines(key) + string.Join('\n', kept));
+        if (content.Length > MaxLength) throw new IOException($"it would have more than {MaxLength} bytes: remove its comments");
+
+        // Blank lines cover the rest of a longer content, which a crash before a truncation would leave behind.
+        file.Position = 0;
+        file.Write([.. content, .. Enumerable.Repeat((byte)'\n', (int)Math.Max(0, file.Length - content.Length))]);
+        DurableFile.Flush(file);
+    }
+
+    private static string NameLines(PrivateKey key) =>
+        $"address {key.Address}\n{(key.PublicKey == key.Address ? "" : $"key {key.PublicKey}\n")}";
 
     private static void RequireSeed(PrivateKey key)
     {
@@ -106,9 +131,16 @@ public static class KeyFile
     /// <inheritdoc cref="Read(string)" path="/exception"/>
     public static (Hash256? Address, string? Fault) ReadAddress(string path, Func<string?> password)
     {
-        Hash256? named = null;
-        var (key, fault) = Read<PrivateKey>(path, content => Parse(content, address => (named = address) is null ? password() : null));
-        using (key) return (key?.Address ?? named) is { } address ? (address, null) : (null, fault);
+        var (names, fault) = ReadNames(path, password);
+        return (names?.Address, fault);
+    }
+
+    /// <summary>Reads the address and the public key, as <see cref="ReadAddress"/> does.</summary>
+    internal static (KeyNames? Names, string? Fault) ReadNames(string path, Func<string?> password)
+    {
+        KeyNames? named = null;
+        var (key, fault) = Read<PrivateKey>(path, content => Parse(content, names => (named = names) is null ? password() : null));
+        using (key) return key is not null ? (new(key.Address, key.PublicKey), null) : (named, named is null ? fault : null);
     }
 
     private static (T? Value, string? Fault) Read<T>(string path, Reading<T> read)
@@ -155,7 +187,7 @@ public static class KeyFile
         key.CopySeedTo(seed);
         Convert.TryToHexStringLower(seed, hex, out _);
         file.Write("# BloomCoin key: anyone who has the seed can spend what the address owns\n"u8);
-        file.Write(Encoding.ASCII.GetBytes($"address {key.Address}\nseed "));
+        file.Write(Encoding.ASCII.GetBytes($"{NameLines(key)}seed "));
         file.Write(hex);
         file.Write("\n"u8);
         CryptographicOperations.ZeroMemory(seed);
@@ -169,11 +201,11 @@ public static class KeyFile
         var pem = PemEncoding.WriteString(Pkcs8.EncryptedLabel, Pkcs8.Encrypt(seed, password));
         CryptographicOperations.ZeroMemory(seed);
         file.Write("# BloomCoin key: anyone who has its password can spend what the address owns\n"u8);
-        file.Write(Encoding.ASCII.GetBytes($"address {key.Address}\n{pem}\n"));
+        file.Write(Encoding.ASCII.GetBytes($"{NameLines(key)}{pem}\n"));
     }
 
-    /// <param name="password">Gets the address that an encrypted key's file names, if any, and returns the password.</param>
-    private static (PrivateKey? Key, string? Fault) Parse(ReadOnlySpan<byte> content, Func<Hash256?, string?> password)
+    /// <param name="password">Gets what an encrypted key's file names, if anything, and returns the password.</param>
+    private static (PrivateKey? Key, string? Fault) Parse(ReadOnlySpan<byte> content, Func<KeyNames?, string?> password)
     {
         var encoding = content switch
         {
@@ -185,8 +217,12 @@ public static class KeyFile
         try
         {
             var read = text.AsSpan(0, encoding.GetChars(content, text)).TrimStart(ByteOrderMark);
-            if (FindLines(read, "agent", out _) > 0) return ParseAgent(read);
-            return PemEncoding.TryFind(read, out var pem) ? ParsePem(read, pem, password) : Parse(read);
+            var names = ParseNames(read);
+            var (key, fault) = FindLines(read, "agent", out _) > 0 ? ParseAgent(read, names)
+                : PemEncoding.TryFind(read, out var pem) ? ParsePem(read, pem, names, password)
+                : ParseSeed(read, names);
+            if (key is null || (names is null ? FindLines(read, "key", out _) == 0 : names.Address == key.PublicKey)) return (key, fault);
+            using (key) return names is null ? (null, BadNames) : (key.For(names.Address), null);
         }
         finally
         {
@@ -194,36 +230,44 @@ public static class KeyFile
         }
     }
 
-    private static (PrivateKey? Key, string? Fault) Parse(ReadOnlySpan<char> content)
+    /// <summary>Returns null unless there is one valid line "address", and one valid line "key" or none.</summary>
+    private static KeyNames? ParseNames(ReadOnlySpan<char> content)
+    {
+        Span<byte> bytes = stackalloc byte[Hash256.Length];
+        if (!TryReadLine(content, "address", bytes)) return null;
+        var address = new Hash256(bytes);
+        return FindLines(content, "key", out _) == 0 || TryReadLine(content, "key", bytes) ? new(address, new Hash256(bytes)) : null;
+    }
+
+    private static string WhyNoNames(ReadOnlySpan<char> content) => FindLines(content, "key", out _) > 0 ? BadNames : Missing("address");
+
+    private static (PrivateKey? Key, string? Fault) ParseSeed(ReadOnlySpan<char> content, KeyNames? names)
     {
         Span<byte> seed = stackalloc byte[PrivateKey.SeedLength];
-        Span<byte> address = stackalloc byte[Hash256.Length];
         if (!TryReadLine(content, "seed", seed)) return (null, Missing("seed"));
-        if (!TryReadLine(content, "address", address)) return (null, Missing("address"));
+        if (names is null) return (null, WhyNoNames(content));
 
         var key = PrivateKey.FromSeed(seed);
         CryptographicOperations.ZeroMemory(seed);
-        if (key.Address == new Hash256(address)) return (key, null);
+        if (key.PublicKey == names.PublicKey) return (key, null);
 
         key.Dispose();
         return (null, "its seed does not belong to its address: one of them was changed, or they were swapped");
     }
 
-    private static (PrivateKey? Key, string? Fault) ParseAgent(ReadOnlySpan<char> content)
+    private static (PrivateKey? Key, string? Fault) ParseAgent(ReadOnlySpan<char> content, KeyNames? names)
     {
-        Span<byte> address = stackalloc byte[Hash256.Length];
         if (FindLines(content, "seed", out _) > 0 || PemEncoding.TryFind(content, out _))
             return (null, "it has both a private key and a line \"agent\": a key file has only one of the two");
-        if (!TryReadLine(content, "address", address)) return (null, Missing("address"));
+        if (names is null) return (null, WhyNoNames(content));
         return FindLines(content, "agent", out var path) == 1 && path.ToString() is var socket && SshAgent.IsSocketPath(socket)
-            ? (new SshAgent(socket, SshAgent.InteractiveTimeout).OpenKey(new Hash256(address)), null)
+            ? (new SshAgent(socket, SshAgent.InteractiveTimeout).OpenKey(names.PublicKey), null)
             : (null, $"it needs exactly one line \"agent\", whose socket is {SshAgent.PathRule}");
     }
 
-    private static (PrivateKey? Key, string? Fault) ParsePem(ReadOnlySpan<char> content, PemFields pem, Func<Hash256?, string?> password)
+    private static (PrivateKey? Key, string? Fault) ParsePem(
+        ReadOnlySpan<char> content, PemFields pem, KeyNames? named, Func<KeyNames?, string?> password)
     {
-        Span<byte> address = stackalloc byte[Hash256.Length];
-        Hash256? named = TryReadLine(content, "address", address) ? new Hash256(address) : null;
         var bytes = new byte[pem.DecodedDataLength];
         Convert.TryFromBase64Chars(content[pem.Base64Data], bytes, out _);
         var label = content[pem.Label].ToString();
@@ -237,7 +281,7 @@ public static class KeyFile
         };
         CryptographicOperations.ZeroMemory(bytes);
 
-        if (key is null || named is null || key.Address == named) return (key, fault);
+        if (key is null || named is null || key.PublicKey == named.PublicKey) return (key, fault);
         key.Dispose();
         return (null, "its key does not belong to its address: one of them was changed");
     }
@@ -272,6 +316,9 @@ public static class KeyFile
         return found;
     }
 }
+
+/// <summary>The address for which a key file signs, and its public key.</summary>
+internal sealed record KeyNames(Hash256 Address, Hash256 PublicKey);
 
 /// <summary>Finds out whom a file belongs to. .NET only has its permissions.</summary>
 internal static partial class FileOwner

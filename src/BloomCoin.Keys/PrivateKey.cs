@@ -9,7 +9,7 @@ using NSec.Cryptography;
 namespace BloomCoin.Keys;
 
 /// <summary>
-/// The Ed25519 private key of an address. It can spend the address's outputs. Only <see cref="KeyFile"/> has access to the seed.
+/// An Ed25519 private key, and the address for which it signs. Only <see cref="KeyFile"/> has access to the seed.
 /// </summary>
 /// <remarks>With an external signer, each method that signs waits for the signer, and can throw <see cref="SignerException"/>.</remarks>
 public sealed class PrivateKey : IDisposable
@@ -20,16 +20,19 @@ public sealed class PrivateKey : IDisposable
     /// <summary>Null for a key with a <see cref="Signer"/>.</summary>
     private readonly Key? _key;
 
-    internal PrivateKey(Hash256 address, ExternalSigner signer) => (Address, Signer) = (address, signer);
+    internal PrivateKey(Hash256 publicKey, ExternalSigner signer) => (Address, PublicKey, Signer) = (publicKey, publicKey, signer);
 
     private PrivateKey(Key key)
     {
         _key = key;
-        Address = new Hash256(key.PublicKey.Export(KeyBlobFormat.RawPublicKey));
+        Address = PublicKey = new Hash256(key.PublicKey.Export(KeyBlobFormat.RawPublicKey));
     }
 
-    /// <summary>The address: the Ed25519 public key.</summary>
-    public Hash256 Address { get; }
+    /// <summary>The address that pays and is paid: <see cref="PublicKey"/>, unless the key file or <see cref="For"/> names another.</summary>
+    public Hash256 Address { get; private set; }
+
+    /// <summary>The Ed25519 public key, by which an address names its signers.</summary>
+    public Hash256 PublicKey { get; }
 
     /// <summary>What signs outside this process; null for a key with a seed.</summary>
     internal ExternalSigner? Signer { get; }
@@ -48,7 +51,7 @@ public sealed class PrivateKey : IDisposable
     }
 
     /// <summary>Creates a key whose seed stays in a key service. Each signature of the service is verified before it is used.</summary>
-    /// <param name="address">The Ed25519 public key.</param>
+    /// <param name="address">The Ed25519 public key. To sign for another address, call <see cref="For"/> on the result.</param>
     /// <param name="sign">
     /// Returns the 64 bytes of the plain Ed25519 signature of a message. The function must be thread-safe, and must limit its own time. Any
     /// exception becomes a <see cref="SignerException"/>.
@@ -57,6 +60,17 @@ public sealed class PrivateKey : IDisposable
     {
         ArgumentNullException.ThrowIfNull(sign);
         return new(address, new ExternalSigner(address, sign));
+    }
+
+    /// <summary>Returns a copy of the key that signs for an address. The chain accepts that once the key is among its signers.</summary>
+    public PrivateKey For(Hash256 address)
+    {
+        Span<byte> seed = stackalloc byte[SeedLength];
+        if (Signer is null) CopySeedTo(seed);
+        var copy = Signer is null ? FromSeed(seed) : new PrivateKey(PublicKey, Signer);
+        CryptographicOperations.ZeroMemory(seed);
+        copy.Address = address;
+        return copy;
     }
 
     /// <summary>
@@ -82,21 +96,21 @@ public sealed class PrivateKey : IDisposable
     /// <param name="genesisHash">The genesis hash of the network.</param>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public Vote Vote(Ballot ballot, Hash256 genesisHash) =>
-        new(Address, SignBytes(ballot.GetSignedBytes(genesisHash)));
+        new(PublicKey, SignBytes(ballot.GetSignedBytes(genesisHash)));
 
     /// <summary>Returns this key's approval of an amendment (spec/amendments 1). It cannot be withdrawn.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public Vote Approve(Amendment amendment) => new(Address, SignBytes(amendment.GetSignedBytes()));
+    public Vote Approve(Amendment amendment) => new(PublicKey, SignBytes(amendment.GetSignedBytes()));
 
     /// <summary>Signs a <see cref="NewBlockRequest"/> at a time, in Unix seconds.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public Vote RequestBlock(Hash256 genesisHash, uint time) =>
-        new(Address, SignBytes(NewBlockRequest.GetSignedBytes(genesisHash, time)));
+        new(PublicKey, SignBytes(NewBlockRequest.GetSignedBytes(genesisHash, time)));
 
     /// <summary>Signs a <see cref="NodeIdProof"/>.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public Vote ProveNodeId(Hash256 genesisHash, Hash256 challenge, uint finalHeight) =>
-        new(Address, SignBytes(NodeIdProof.GetSignedBytes(genesisHash, challenge, finalHeight)));
+        new(PublicKey, SignBytes(NodeIdProof.GetSignedBytes(genesisHash, challenge, finalHeight)));
 
     /// <summary>Returns a text with the address. It does not contain the seed.</summary>
     public override string ToString() => $"the key of {Address}";
@@ -107,7 +121,7 @@ public sealed class PrivateKey : IDisposable
     /// <param name="genesisHash">The genesis hash of the network.</param>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public PeerCredential Certify(Hash256 certificate, ulong end, Hash256 genesisHash) =>
-        new(Address, end, SignBytes(PeerCredential.GetSignedBytes(genesisHash, end, certificate)));
+        new(PublicKey, end, SignBytes(PeerCredential.GetSignedBytes(genesisHash, end, certificate)));
 
     public void Dispose() => _key?.Dispose();
 

@@ -39,6 +39,12 @@ internal static class KeyFiles
         const string PasswordSetting = $"{MiningOptions.Section}:{nameof(MiningOptions.PasswordFile)}";
         var password = passwordFile is null ? null : Use(PasswordSetting, passwordFile, () => KeyFile.ReadPassword(passwordFile));
         var key = Use(setting, path, () => KeyFile.Read(path, () => password));
+        if (key.Address != key.PublicKey)
+        {
+            throw new StartupException($"{setting} = \"{path}\" cannot be used: it signs payments for the address {key.Address}. "
+                + "A node seals and connects with the key that the network's definition names, whoever spends its rewards");
+        }
+
         if (key.Signer?.Agent?.Path is not { } socket) return key;
 
         // Two keys in one agent share its client, so that their requests take turns.

@@ -34,6 +34,42 @@ public sealed class KeyFileTests : IDisposable
             File.ReadAllLines(FilePath));
     }
 
+    [Theory, InlineData("seed"), InlineData("utf-16"), InlineData("password"), InlineData("agent")]
+    public void A_file_of_any_kind_can_name_the_address_for_which_it_signs(string kind)
+    {
+        if (kind == "agent") KeyFile.CreateForAgent(FilePath, _key.Address, "/run/agent.sock");
+        else if (kind == "password") KeyFile.Create(FilePath, _key, "a password");
+        else KeyFile.Create(FilePath, _key);
+        if (kind == "utf-16") File.WriteAllText(FilePath, File.ReadAllText(FilePath).ReplaceLineEndings("\r\n"), Encoding.Unicode);
+
+        foreach (var address in (Hash256[])[DoubleSha256.Of("treasury"u8), _key.Address])
+        {
+            using var named = _key.For(address);
+            KeyFile.SetAddress(FilePath, named);
+            using var read = KeyFile.Read(FilePath, () => "a password").Key!;
+            Assert.Equal((address, _key.Address, kind == "agent"), (read.Address, read.PublicKey, read.Signer is not null));
+            Assert.Equal(address, KeyFile.ReadAddress(FilePath, () => null).Address);
+        }
+    }
+
+    [Fact]
+    public void A_key_for_another_address_is_written_with_both_names_and_refused_if_one_is_damaged()
+    {
+        var address = DoubleSha256.Of("treasury"u8);
+        using var named = _key.For(address);
+        KeyFile.Create(FilePath, named);
+        var (first, second, seed) = ($"address {address}", $"key {_key.Address}", $"seed {SeedHex}");
+        Assert.Equal([first, second, seed], File.ReadAllLines(FilePath)[1..]);
+
+        string[][] damaged =
+            [[first, seed], [second, seed], [first, second[..^1], seed], [first, second, second, seed], [first, $"key {address}", seed]];
+        Assert.All(damaged, lines =>
+        {
+            File.WriteAllLines(FilePath, lines);
+            Assert.Null(KeyFile.Read(FilePath).Key);
+        });
+    }
+
     [Fact]
     public void An_existing_file_is_never_overwritten()
     {
