@@ -26,6 +26,14 @@ public sealed record BalanceFacts(
     /// <summary>The part that can be spent after the next block; null if it was not requested.</summary>
     [JsonPropertyName("waiting")]
     public ulong? Waiting { get; init; }
+
+    /// <summary>The signers that the address has set, as they hold for the next block; null if its own key signs.</summary>
+    [JsonPropertyName("signers")]
+    public SignersFacts? Signers { get; init; }
+
+    /// <summary>True if the network has the rule by which an address sets its signers; otherwise null.</summary>
+    [JsonPropertyName("can_set_signers")]
+    public bool? CanSetSigners { get; init; }
 }
 
 /// <summary>What an address can pay with, pending transactions included. Amounts are in units.</summary>
@@ -60,6 +68,18 @@ public sealed record AvailableFacts(
     /// <summary>True if the payer must not sign now, because it needs such an output and has none that is free; otherwise null.</summary>
     [JsonPropertyName("must_wait")]
     public bool? MustWait { get; init; }
+
+    /// <summary>The signers that the address has set, as they hold for the next block; null if its own key signs.</summary>
+    [JsonPropertyName("signers")]
+    public SignersFacts? Signers { get; init; }
+
+    /// <summary>True if the network has the rule by which an address sets its signers; otherwise null.</summary>
+    [JsonPropertyName("can_set_signers")]
+    public bool? CanSetSigners { get; init; }
+
+    /// <summary>The signers that a pending transaction sets; null if there is none. They cannot sign until a block has it.</summary>
+    [JsonPropertyName("pending_signers")]
+    public SignersFacts? PendingSigners { get; init; }
 }
 
 /// <summary>The claims of a payer.</summary>
@@ -170,6 +190,10 @@ public sealed record HistoryFacts(
     /// <summary>What the address spent beyond all outputs, in units; null if it does not pay, or if other payers cover the fee.</summary>
     [JsonPropertyName("fee")]
     public ulong? Fee { get; init; }
+
+    /// <summary>The signers that it sets for the address; null if it sets none.</summary>
+    [JsonPropertyName("signers")]
+    public SignersFacts? Signers { get; init; }
 }
 
 /// <summary>One payment of a transaction in a history.</summary>

@@ -38,6 +38,10 @@ public sealed record NetworkChangeFacts
     /// <summary>True if the network accepts each id of a payer only once afterwards.</summary>
     [JsonPropertyName("claims")]
     public bool? Claims { get; init; }
+
+    /// <summary>True if addresses can set their signers afterwards.</summary>
+    [JsonPropertyName("signers")]
+    public bool? Signers { get; init; }
 }
 
 /// <summary>An amendment that is proposed or adopted.</summary>

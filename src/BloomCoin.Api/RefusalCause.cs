@@ -17,4 +17,7 @@ public static class RefusalCause
 
     /// <summary>The transaction spends an output that this node does not know. Submit its parent, or repeat the request.</summary>
     public const string MissingInput = "missing_input";
+
+    /// <summary>The signatures are not those of the signers that the payer has on this node. Look the signers up, and sign again.</summary>
+    public const string WrongSigners = "wrong_signers";
 }

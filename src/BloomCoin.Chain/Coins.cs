@@ -42,10 +42,13 @@ internal enum CoinStatus
 /// </remarks>
 /// <param name="below">Looks up outputs that this layer has not changed, in the store or in the view below.</param>
 /// <param name="isClaimedBelow">Looks up claims in the same way; null if there are none below.</param>
-internal sealed class CoinView(Func<OutPoint, CoinState> below, Func<PayerClaim, bool>? isClaimedBelow)
+/// <param name="signersBelow">Looks up the signers of addresses in the same way; null if no address has set any below.</param>
+internal sealed class CoinView(
+    Func<OutPoint, CoinState> below, Func<PayerClaim, bool>? isClaimedBelow, Func<Hash256, SignerChange?>? signersBelow = null)
 {
     private readonly Dictionary<OutPoint, CoinState> _changed = [];
     private readonly HashSet<PayerClaim> _claims = [];
+    private readonly Dictionary<Hash256, SignerChange> _signers = [];
 
     /// <summary>Creates a view on top of outputs without claims.</summary>
     public CoinView(Func<OutPoint, CoinState> below)
@@ -56,6 +59,9 @@ internal sealed class CoinView(Func<OutPoint, CoinState> below, Func<PayerClaim,
     /// <summary>The number of outputs that were created or spent in this layer.</summary>
     public int Count => _changed.Count;
 
+    /// <summary>Looks up the signers of an address in this layer and those below it; null if the address has set none.</summary>
+    public Func<Hash256, SignerChange?> FindSigners => field ??= address => _signers.GetValueOrDefault(address) ?? signersBelow?.Invoke(address);
+
     /// <summary>Looks up an output in this layer and those below it.</summary>
     public CoinState Find(OutPoint output) => _changed.TryGetValue(output, out var state) ? state : below(output);
 
@@ -63,7 +69,7 @@ internal sealed class CoinView(Func<OutPoint, CoinState> below, Func<PayerClaim,
     public bool IsClaimed(PayerClaim claim) => _claims.Contains(claim) || isClaimedBelow?.Invoke(claim) == true;
 
     /// <summary>Creates an empty layer on top of this one.</summary>
-    public CoinView Above() => new(Find, IsClaimed);
+    public CoinView Above() => new(Find, IsClaimed, FindSigners);
 
     /// <summary>Spends the inputs and adds the outputs and the claim of a transaction that has been checked.</summary>
     public void Apply(Transaction transaction, int height)
@@ -82,12 +88,22 @@ internal sealed class CoinView(Func<OutPoint, CoinState> below, Func<PayerClaim,
         }
     }
 
+    /// <summary>Applies the records of a block that has the rule of signers, after all its transactions: they hold from the next block on.</summary>
+    public void ApplySigners(Block block, int height)
+    {
+        foreach (var transaction in block.Transactions)
+        {
+            if (SignerRecord.Read(transaction) is { } signers) _signers[Find(transaction.Inputs[0].Spends).Coin.Address] = new(height, signers);
+        }
+    }
+
     /// <summary>Applies the changes of a layer above this one.</summary>
     public void Absorb(CoinView above)
     {
         Expect(above.Count);
         foreach (var (output, state) in above._changed) _changed[output] = state;
         _claims.UnionWith(above._claims);
+        foreach (var (address, change) in above._signers) _signers[address] = change;
     }
 
     /// <summary>Makes room for the first changes. A table that grew to the size of a full block would leave twice that as large garbage.</summary>

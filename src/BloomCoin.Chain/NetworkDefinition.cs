@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Collections.ObjectModel;
 using System.Security.Cryptography;
 using BloomCoin.Chain.Amendments;
 
@@ -95,6 +96,18 @@ public sealed record NetworkDefinition(
     /// <summary>The first height at which no block may repeat a claim; null if the network lacks that rule.</summary>
     public int? ClaimsFrom => HasClaims ? 1 : Changes.FirstOrDefault(change => change.AddsClaims)?.Height;
 
+    /// <summary>Whether addresses can set their signers from block 1 on (spec/chain 4.6). It is part of the identity.</summary>
+    public bool HasSigners { get; init; }
+
+    /// <summary>The first height whose records set signers; null if the network lacks that rule.</summary>
+    /// <remarks>Devnet has the rule by its name, because <see cref="HasSigners"/> would change its genesis block.</remarks>
+    public int? SignersFrom => HasSigners || Name == Devnet.Name ? 1 : Changes.FirstOrDefault(change => change.AddsSigners)?.Height;
+
+    /// <summary>
+    /// The signers of the allocations that have some, by <see cref="SignerSet.DeriveAddress"/>. They need <see cref="HasSigners"/>.
+    /// </summary>
+    public IReadOnlyDictionary<Hash256, SignerSet> FirstSigners { get; init; } = ReadOnlyDictionary<Hash256, SignerSet>.Empty;
+
     /// <summary>
     /// The proofs of the amendments that have completed this definition, oldest first. A file has their entries, but not them.
     /// </summary>
@@ -125,6 +138,7 @@ public sealed record NetworkDefinition(
             hash.AppendData(number);
         }
 
+        if (HasSigners) hash.AppendData([.. "signers"u8, .. Hash256.Join([.. FirstSigners.Keys.Order()])]);
         return new Hash256(hash.GetHashAndReset());
     }
 
@@ -220,6 +234,9 @@ public sealed record SealerChange(int Height, IReadOnlyList<Hash256> Sealers)
 
     /// <summary>Whether no block may repeat a claim from there on. Nothing ends that rule.</summary>
     public bool AddsClaims { get; init; }
+
+    /// <summary>Whether addresses can set their signers from there on. Nothing ends that rule.</summary>
+    public bool AddsSigners { get; init; }
 
     /// <summary>
     /// The hash of the block before that height, which the operators declare final; null if the sealers hand over by their votes.

@@ -20,7 +20,7 @@ internal static class NetworkFile
     private static readonly JsonDocumentOptions Lenient = new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip };
 
     /// <summary>The fields of an entry of <c>changes</c>, beside its height.</summary>
-    private static readonly string[] Changeable = ["sealers", "reward", "quorum", "parent", "feeRate", "claims"];
+    private static readonly string[] Changeable = ["sealers", "reward", "quorum", "parent", "feeRate", "claims", "signers"];
 
     /// <summary>The file that was read last. A node reads its own several times when it starts, and then every few seconds.</summary>
     private static volatile KnownFile? _last;
@@ -63,8 +63,9 @@ internal static class NetworkFile
             definition.Quorum,
             definition.FeeRate,
             definition.HasClaims && definition.Name != NetworkDefinition.Devnet.Name ? true : null,   // its name implies the field
+            definition.HasSigners ? true : null,
             ToCoins(definition.Reward),
-            definition.Allocations.Count == 0 ? null : [.. definition.Allocations.Select(output => new WrittenAllocation(output.Address.ToString(), ToCoins(output.Amount)!.Value))],
+            definition.Allocations.Count == 0 ? null : [.. definition.Allocations.Select(output => Written(output, definition))],
             definition.IdleTime,
             definition.Symbol == NetworkDefinition.DefaultSymbol ? null : definition.Symbol,
             definition.Changes.Count == 0 ? null : [.. definition.Changes.Select((change, i) =>
@@ -72,10 +73,16 @@ internal static class NetworkFile
             definition.Seeds.Count == 0 ? null : definition.Seeds),
         WrittenContext.Default.WrittenDefinition) + "\n";
 
+    private static WrittenAllocation Written(TransactionOutput output, NetworkDefinition definition) => new(
+        output.Address.ToString(),
+        ToCoins(output.Amount)!.Value,
+        definition.FirstSigners.GetValueOrDefault(output.Address) is { } signers ? new(signers.Threshold, ToText(signers.Keys)) : null);
+
     /// <summary>Returns an entry of <c>changes</c>. One that changes something else does not repeat the same sealers.</summary>
     private static WrittenChange Written(SealerChange change, IReadOnlyList<Hash256> before, bool marksAmendments) => new(
         change.Height,
-        change is not { Reward: null, Quorum: null, FeeRate: null, Parent: null, AddsClaims: false } && change.Sealers.SequenceEqual(before)
+        change is not { Reward: null, Quorum: null, FeeRate: null, Parent: null, AddsClaims: false, AddsSigners: false }
+        && change.Sealers.SequenceEqual(before)
             ? null
             : ToText(change.Sealers),
         change.Quorum,
@@ -83,20 +90,24 @@ internal static class NetworkFile
         marksAmendments && change.IsAmendment ? true : null,
         ToCoins(change.Reward),
         change.FeeRate,
-        change.AddsClaims ? true : null);
+        change.AddsClaims ? true : null,
+        change.AddsSigners ? true : null);
 
     private static NetworkDefinition Read(JsonElement file)
     {
         var fields = new Fields(
             file, "", ["name", "genesisTime", "blockTime", "sealers"],
-            ["changes", "seeds", "reward", "allocations", "idleTime", "symbol", "quorum", "feeRate", "members", "minBlockTimeMs", "claims"]);
+            ["changes", "seeds", "reward", "allocations", "idleTime", "symbol", "quorum", "feeRate", "members", "minBlockTimeMs", "claims",
+                "signers"]);
         var genesisTime = ReadNumber(fields["genesisTime"], "genesisTime", 0, uint.MaxValue, $"0 to {uint.MaxValue} seconds since 1970, as a whole number");
         var blockTime = ReadNumber(fields["blockTime"], "blockTime", NetworkDefinition.MinBlockTime, NetworkDefinition.MaxBlockTime, $"{NetworkDefinition.MinBlockTime} to {NetworkDefinition.MaxBlockTime} seconds, as a whole number");
         var sealers = ReadSealers(fields["sealers"], "sealers");
         var quorum = ReadQuorum(fields, "", sealers.Length);
         var changes = ReadChanges(fields["changes"], sealers, quorum);
         var reward = ReadReward(fields, "");
-        var allocations = ReadAllocations(fields["allocations"]);
+        var (allocations, firstSigners) = ReadAllocations(fields["allocations"]);
+        var hasSigners = ReadRule(fields, "", "signers");
+        if (firstSigners.Count > 0 && !hasSigners) throw new FormatException("signers is missing: allocations with signers need it");
         if (allocations.Count > 0 && reward is null) throw new FormatException("reward is missing: allocations need it; 0 creates no further coins");
 
         var seeds = ReadList(fields["seeds"], "seeds").Select(entry => ReadText(entry.Value, entry.Field, HostAndPort.IsSeed, HostAndPort.SeedForm)).ToList();
@@ -107,7 +118,9 @@ internal static class NetworkFile
             Quorum = quorum,
             MinBlockTimeMs = ReadMinBlockTime(fields),
             FeeRate = ReadFeeRate(fields, ""),
-            HasClaims = ReadClaims(fields, "") || name == NetworkDefinition.Devnet.Name,
+            HasClaims = ReadRule(fields, "", "claims") || name == NetworkDefinition.Devnet.Name,
+            HasSigners = hasSigners,
+            FirstSigners = firstSigners,
             Reward = reward,
             Allocations = allocations,
             IdleTime = !fields.Has("idleTime") ? null : (uint)ReadNumber(
@@ -136,7 +149,8 @@ internal static class NetworkFile
                 Reward = ReadReward(fields, path),
                 Quorum = ReadQuorum(fields, path, sealers.Length),
                 FeeRate = ReadFeeRate(fields, path),
-                AddsClaims = ReadClaims(fields, path),
+                AddsClaims = ReadRule(fields, path, "claims"),
+                AddsSigners = ReadRule(fields, path, "signers"),
                 IsAmendment = fields.Has("amendment") && (fields["amendment"].ValueKind == JsonValueKind.True && fields.Has("parent")
                     ? true
                     : throw Wrong($"{path}amendment", fields["amendment"], "true, beside parent")),
@@ -176,21 +190,22 @@ internal static class NetworkFile
         fields["feeRate"], path + "feeRate", 0, (long)NetworkDefinition.MaxFeeRate,
         $"0 to {NetworkDefinition.MaxFeeRate} units a byte, as a whole number");
 
-    private static bool ReadClaims(Fields fields, string path) => fields.Has("claims")
-        && (fields["claims"].ValueKind == JsonValueKind.True ? true : throw Wrong(path + "claims", fields["claims"], "true"));
+    private static bool ReadRule(Fields fields, string path, string name) => fields.Has(name)
+        && (fields[name].ValueKind == JsonValueKind.True ? true : throw Wrong(path + name, fields[name], "true"));
 
     private static ulong? ReadReward(Fields fields, string path) => fields.Has("reward")
         ? ReadCoins(fields["reward"], path + "reward", 0, NetworkDefinition.MaxReward, $"0 to {NetworkDefinition.MaxReward / Constants.UnitsPerBloom} coins with up to 8 decimals")
         : null;
 
-    private static List<TransactionOutput> ReadAllocations(JsonElement list)
+    private static (List<TransactionOutput>, Dictionary<Hash256, SignerSet>) ReadAllocations(JsonElement list)
     {
+        var firstSigners = new Dictionary<Hash256, SignerSet>();
         var (allocations, sum, known) = (new List<TransactionOutput>(), 0ul, new Dictionary<string, Hash256>(StringComparer.Ordinal));
         if (list.ValueKind == JsonValueKind.Array && list.GetArrayLength() is > NetworkDefinition.MaxAllocations and var count)
             throw new FormatException($"allocations = {count} entries; accepted: at most {NetworkDefinition.MaxAllocations}");
         foreach (var (entry, field) in ReadList(list, "allocations"))
         {
-            var allocation = new Fields(entry, field + ".", ["address", "amount"], []);
+            var allocation = new Fields(entry, field + ".", ["address", "amount"], ["signers"]);
             var text = ReadText(allocation["address"], $"{field}.address", _ => true, "an address");
             if (!known.TryGetValue(text, out var address))   // checking an address takes a millisecond
             {
@@ -200,10 +215,28 @@ internal static class NetworkFile
             var amount = ReadCoins(allocation["amount"], $"{field}.amount", 1, Constants.MaxAmount, $"more than 0 and at most {Constants.MaxAmount / Constants.UnitsPerBloom} coins with up to 8 decimals");
             sum += amount;
             allocations.Add(new TransactionOutput(amount, address));
+            if (!allocation.Has("signers")) continue;
+            var signers = ReadSigners(allocation["signers"], $"{field}.signers");
+            if (!signers.Equals(firstSigners.GetValueOrDefault(address)) && signers.DeriveAddress() is var derived && derived != address)
+                throw Wrong($"{field}.address", allocation["address"], $"{derived}, the address of its signers");
+            firstSigners[address] = signers;
         }
 
-        return sum <= NetworkDefinition.MaxAllocated ? allocations : throw new FormatException(
+        foreach (var (address, signers) in firstSigners)
+        {
+            if (allocations.Count(output => output.Address == address) is var coins && coins < signers.Threshold)
+                throw new FormatException($"allocations = {coins} for {address}; accepted: one for each signature of {signers}, or more");
+        }
+
+        return sum <= NetworkDefinition.MaxAllocated ? (allocations, firstSigners) : throw new FormatException(
             $"allocations = {ToCoins(sum)} coins together; accepted: at most {NetworkDefinition.MaxAllocated / Constants.UnitsPerBloom}");
+    }
+
+    private static SignerSet ReadSigners(JsonElement value, string field)
+    {
+        var fields = new Fields(value, field + ".", ["threshold", "keys"], []);
+        var keys = ReadKeys(fields["keys"], $"{field}.keys", 1, SignerSet.MaxKeys);
+        return new SignerSet((int)ReadNumber(fields["threshold"], $"{field}.threshold", 1, keys.Length, $"1 to {keys.Length}"), keys);
     }
 
     private static Hash256[] ReadSealers(JsonElement keys, string field) => ReadKeys(keys, field, 1, NetworkDefinition.MaxSealers);
@@ -326,15 +359,19 @@ internal static class NetworkFile
 /// <summary>The definition file as it is written.</summary>
 internal sealed record WrittenDefinition(
     string Name, uint GenesisTime, uint BlockTime, uint? MinBlockTimeMs, string[] Sealers, string[]? Members, int? Quorum,
-    ulong? FeeRate, bool? Claims, decimal? Reward, WrittenAllocation[]? Allocations, uint? IdleTime, string? Symbol,
+    ulong? FeeRate, bool? Claims, bool? Signers, decimal? Reward, WrittenAllocation[]? Allocations, uint? IdleTime, string? Symbol,
     WrittenChange[]? Changes, IReadOnlyList<string>? Seeds);
 
 /// <summary>An entry of <c>allocations</c> in the definition file.</summary>
-internal sealed record WrittenAllocation(string Address, decimal Amount);
+internal sealed record WrittenAllocation(string Address, decimal Amount, WrittenSigners? Signers);
+
+/// <summary>The signers of an allocation in the definition file.</summary>
+internal sealed record WrittenSigners(int Threshold, string[] Keys);
 
 /// <summary>An entry of <c>changes</c> in the definition file.</summary>
 internal sealed record WrittenChange(
-    int Height, string[]? Sealers, int? Quorum, string? Parent, bool? Amendment, decimal? Reward, ulong? FeeRate, bool? Claims);
+    int Height, string[]? Sealers, int? Quorum, string? Parent, bool? Amendment, decimal? Reward, ulong? FeeRate, bool? Claims,
+    bool? Signers);
 
 [JsonSerializable(typeof(WrittenDefinition))]
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull, WriteIndented = true)]

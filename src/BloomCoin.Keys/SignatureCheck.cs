@@ -60,7 +60,10 @@ public static class SignatureCheck
         var rented = length > StackLength ? ArrayPool<byte>.Shared.Rent(length) : null;
         var signed = rented is null ? stackalloc byte[StackLength] : rented;
         claim.Transaction.WriteSigningBytes(signed);
-        var isValid = Verifies(claim.Address, signed[..length], claim.Transaction.Inputs[claim.Input].Signature.Span);
+        Span<byte> signature = stackalloc byte[TransactionInput.SignatureLength];
+        claim.Transaction.Inputs[claim.Input].Signature.Span.CopyTo(signature);
+        SignatureLabel.Remove(signature);
+        var isValid = Verifies(claim.Address, signed[..length], signature);
         if (rented is not null) ArrayPool<byte>.Shared.Return(rented);
         return isValid;
     }

@@ -59,6 +59,7 @@ public static class AmendmentRules
             Reward = change.Reward,
             FeeRate = change.FeeRate,
             AddsClaims = change.AddsClaims,
+            AddsSigners = change.AddsSigners,
             Proof = proof,
         };
         var amended = network with
@@ -70,7 +71,13 @@ public static class AmendmentRules
         if (SealerList.At(network, from)!.Hash != SealerList.At(amended, from)!.Hash) return null;
 
         // The file has the entry. Its later ones stand, but it cannot have other values than the sealers have approved.
-        entry = written with { Reward = change.Reward, FeeRate = change.FeeRate, AddsClaims = change.AddsClaims };
+        entry = written with
+        {
+            Reward = change.Reward,
+            FeeRate = change.FeeRate,
+            AddsClaims = change.AddsClaims,
+            AddsSigners = change.AddsSigners,
+        };
         return amended with { Changes = [.. network.Changes.Select(own => own.Height == from ? entry : own)] };
     }
 

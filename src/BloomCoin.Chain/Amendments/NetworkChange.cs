@@ -5,7 +5,7 @@ namespace BloomCoin.Chain.Amendments;
 /// <summary>The whole new value of each field of a definition that an amendment changes. Null leaves a field as it is.</summary>
 public sealed record NetworkChange
 {
-    private const int HasSealers = 1, HasMembers = 2, HasReward = 4, HasFeeRate = 8, HasNoMembers = 16, HasClaims = 32;
+    private const int HasSealers = 1, HasMembers = 2, HasReward = 4, HasFeeRate = 8, HasNoMembers = 16, HasClaims = 32, HasSigners = 64;
 
     /// <summary>All sealers. They go together with <see cref="Quorum"/>.</summary>
     public IReadOnlyList<Hash256>? Sealers { get; init; }
@@ -27,6 +27,9 @@ public sealed record NetworkChange
     /// <summary>Whether no later block may repeat a claim.</summary>
     public bool AddsClaims { get; init; }
 
+    /// <summary>Whether addresses can set their signers in later blocks.</summary>
+    public bool AddsSigners { get; init; }
+
     /// <summary>Whether it says who may connect.</summary>
     public bool SetsMembers => Members is not null || MakesPublic;
 
@@ -42,6 +45,7 @@ public sealed record NetworkChange
             FeeRate = (fields & HasFeeRate) != 0 ? reader.Number(sizeof(ulong)) : null,
             MakesPublic = (fields & HasNoMembers) != 0,
             AddsClaims = (fields & HasClaims) != 0,
+            AddsSigners = (fields & HasSigners) != 0,
         };
     }
 
@@ -50,7 +54,8 @@ public sealed record NetworkChange
     {
         CheckRanges();
         var fields = (Sealers is null ? 0 : HasSealers) | (Members is null ? 0 : HasMembers) | (Reward is null ? 0 : HasReward)
-            | (FeeRate is null ? 0 : HasFeeRate) | (MakesPublic ? HasNoMembers : 0) | (AddsClaims ? HasClaims : 0);
+            | (FeeRate is null ? 0 : HasFeeRate) | (MakesPublic ? HasNoMembers : 0) | (AddsClaims ? HasClaims : 0)
+            | (AddsSigners ? HasSigners : 0);
         Require(fields != 0, "it changes nothing");
         byte[] sealers = Sealers is null ? [] : [(byte)Quorum!.Value, (byte)Sealers.Count, .. Hash256.Join([.. Sealers])];
         byte[] members = Members is null ? [] : [.. BytesOf((ulong)Members.Count, 2), .. Hash256.Join([.. Members])];

@@ -38,6 +38,14 @@ public interface IRuleSet
     /// <summary>Returns whether the block at a height must not repeat a claim (rule 6).</summary>
     bool HasClaims(int height) => false;
 
+    /// <summary>Returns whether the records of the block at a height set signers (rule 6).</summary>
+    bool HasSigners(int height) => false;
+
+    /// <summary>Returns the signers of an address; null if it has set none, so that its own key signs.</summary>
+    /// <param name="address">The address.</param>
+    /// <param name="lastRecord">Its last record on the branch, also one from before the rule; null if it has none.</param>
+    SignerChange? FindSigners(Hash256 address, SignerChange? lastRecord) => null;
+
     /// <summary>Checks the part of rule 7 that concerns the block alone: its certificate, its coinbase and its seal. Returns null if it holds.</summary>
     /// <param name="block">A block that obeys rules 1 to 3.</param>
     /// <param name="isValid">Verifies an Ed25519 signature.</param>

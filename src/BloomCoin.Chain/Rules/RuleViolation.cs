@@ -16,7 +16,8 @@ public sealed record RuleViolation(Fault Fault, string Detail)
     /// </summary>
     public bool CondemnsHash => IsOwnLimit || Fault is Fault.InvalidParent
         or Fault.MissingOutput or Fault.AlreadySpent or Fault.ImmatureCoinbase or Fault.Locked
-        or Fault.OutputsExceedInputs or Fault.ExcessiveReward or Fault.AlreadyClaimed or Fault.SealedTooSoon;
+        or Fault.OutputsExceedInputs or Fault.ExcessiveReward or Fault.AlreadyClaimed or Fault.SealedTooSoon
+        or Fault.MalformedSigners or Fault.SignersSetTwice;
 
     /// <summary>
     /// True for rules that the original program does not have (spec/networks 6). Its nodes accept and relay such blocks on mainnet, so the sender
@@ -149,6 +150,12 @@ public enum Fault
     ExcessiveReward = 607,
     /// <summary>An earlier transaction of this branch has the same payer and the same name in its mark.</summary>
     AlreadyClaimed = 608,
+    /// <summary>The signatures are not those of enough signers of an owner. They may be at another height, or on another branch.</summary>
+    WrongSigners = 609,
+    /// <summary>The record of signers is malformed.</summary>
+    MalformedSigners = 610,
+    /// <summary>An earlier transaction of the same block sets the signers of the same address.</summary>
+    SignersSetTwice = 611,
 
     /// <summary>The certificate does not have exactly 7 rounds and 63 oscillators.</summary>
     CertificateShape = 701,

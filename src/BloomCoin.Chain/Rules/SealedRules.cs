@@ -60,6 +60,13 @@ public sealed class SealedRules(NetworkDefinition network, Hash256 genesisHash) 
 
     public bool HasClaims(int height) => height >= Network.ClaimsFrom;
 
+    public bool HasSigners(int height) => height >= Network.SignersFrom;
+
+    public SignerChange? FindSigners(Hash256 address, SignerChange? lastRecord) =>
+        lastRecord is not null && HasSigners(lastRecord.Height) ? lastRecord
+        : Network.FirstSigners.TryGetValue(address, out var first) ? new SignerChange(0, first)
+        : null;
+
     public RuleViolation? CheckSeal(Block block, Func<BlockSeal, bool> isValid)
     {
         if (CheckCertificate(block.Certificate) is { } misshapen) return misshapen;

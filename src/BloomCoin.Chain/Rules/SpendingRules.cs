@@ -25,12 +25,15 @@ internal static class SpendingRules
         coins.Expect(block.Transactions.Sum(transaction => transaction.Inputs.Count + transaction.Outputs.Count));
         UInt128 fees = 0;
         var hasClaims = rules.HasClaims(height);
+        var hasSigners = rules.HasSigners(height);
+        HashSet<Hash256>? changed = null;
         var find = coins.Find;
         for (var i = 1; i < block.Transactions.Count; i++)
         {
             var transaction = block.Transactions[i];
             if (Check(transaction, height, coins, claims, out var fee) is { } violation) return violation;
             if (hasClaims && PayerClaim.Of(transaction, find) is { } claim && coins.IsClaimed(claim)) return Repeated(transaction, claim);
+            if (hasSigners && SignerRecord.IsIn(transaction) && CheckRecord(transaction, coins, changed ??= []) is { } wrong) return wrong;
             coins.Apply(transaction, height);
             fees += fee;
         }
@@ -39,6 +42,7 @@ internal static class SpendingRules
         var coinbase = block.Transactions[0];
         if ((CheckLockTime(coinbase, height) ?? CheckReward(coinbase, rules.MostClaimed(height, fees))) is { } refused) return refused;
         coins.Apply(coinbase, height);
+        if (changed is not null) coins.ApplySigners(block, height);
         return null;
     }
 
@@ -59,14 +63,14 @@ internal static class SpendingRules
 
         UInt128 paid = 0;
         var spends = transaction.Inputs.Count > 1 ? new HashSet<OutPoint>(transaction.Inputs.Count) : null;
-        var signed = transaction.Inputs.Count > 1 ? new HashSet<Signature>() : null;
+        var owners = transaction.Inputs.Count > 1 ? new Hash256?[transaction.Inputs.Count] : stackalloc Hash256?[1];
         for (var i = 0; i < transaction.Inputs.Count; i++)
         {
             var output = transaction.Inputs[i].Spends;
             if (spends?.Add(output) == false) return Spent(transaction, i);
             var found = coins.Find(output);
             if (CheckInput(transaction, i, height, found) is { } violation) return violation;
-            if (signed?.Add(new Signature(found.Coin.Address, transaction.Inputs[i])) != false) claims.Add(new SignatureClaim(transaction, i, found.Coin.Address));
+            owners[i] = found.Coin.Address;
             paid += found.Coin.Amount;
         }
 
@@ -74,6 +78,7 @@ internal static class SpendingRules
         foreach (var output in transaction.Outputs) made += output.Amount;
         if (made > paid)
             return RuleViolation.Of(Fault.OutputsExceedInputs, $"the outputs of {transaction.Id} have {made} units, its inputs {paid}");
+        if (SignerRules.Check(transaction, owners, coins.FindSigners, claims) is { } unsigned) return unsigned;
 
         // The fee fits in 64 bits, because all amounts come from rewards. checked throws for a view that was made up by a test.
         fee = checked((ulong)(paid - made));
@@ -83,6 +88,14 @@ internal static class SpendingRules
     /// <summary>Returns the violation of a transaction whose claim an earlier one has.</summary>
     public static RuleViolation Repeated(Transaction transaction, PayerClaim claim) => RuleViolation.Of(Fault.AlreadyClaimed,
         $"{transaction.Id} claims the name {Mark.ToText(claim.Name)}, which {claim.Payer} has claimed already");
+
+    private static RuleViolation? CheckRecord(Transaction transaction, CoinView coins, HashSet<Hash256> changed)
+    {
+        var payer = coins.Find(transaction.Inputs[0].Spends).Coin.Address;
+        return SignerRules.CheckRecord(transaction) ?? (changed.Add(payer)
+            ? null
+            : new(Fault.SignersSetTwice, $"{transaction.Id} sets the signers of {payer}, as an earlier transaction of its block does"));
+    }
 
     private static RuleViolation? CheckLockTime(Transaction transaction, int height) => transaction.LockTime <= (uint)height
         ? null
@@ -119,29 +132,21 @@ internal static class SpendingRules
         return taken <= allowed ? null : RuleViolation.Of(Fault.ExcessiveReward,
             $"the coinbase takes {taken} units, the reward and the fees are {allowed}");
     }
-
-    /// <summary>
-    /// A signature and the key that must have made it. Inputs that spend outputs of the same owner have the same signature, because Ed25519
-    /// is deterministic and signs the whole transaction. It is verified only once.
-    /// </summary>
-    private readonly record struct Signature(Hash256 Address, Hash256 FirstHalf, Hash256 SecondHalf)
-    {
-        public Signature(Hash256 address, in TransactionInput input)
-            : this(address, new Hash256(input.Signature.Span), new Hash256(input.Signature.Span[Hash256.Length..]))
-        {
-        }
-    }
 }
 
 /// <summary>A signature that must still be verified.</summary>
 /// <remarks>BloomCoin.Keys verifies it. This takes most of the time of a block, so the caller verifies many in parallel.</remarks>
 /// <param name="Transaction">The signed transaction.</param>
 /// <param name="Input">The position of the input whose signature it is.</param>
-/// <param name="Address">The Ed25519 public key of the output that the input spends.</param>
+/// <param name="Address">The Ed25519 public key that must have made it: the owner of the input, or one of the owner's signers.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct SignatureClaim(Transaction Transaction, int Input, Hash256 Address)
 {
+    /// <summary>Whether the signature names a signer of the owner. Its key then depends on the branch and the height.</summary>
+    public bool IsLabelled => SignatureLabel.Read(Transaction.Inputs[Input].Signature.Span) is not null;
+
     /// <summary>Returns the violation to report if the signature is not valid.</summary>
-    public RuleViolation ToViolation() => RuleViolation.Of(Fault.BadSignature,
-        $"the signature of input {Input} of {Transaction.Id} does not verify by {Address}");
+    public RuleViolation ToViolation() => IsLabelled
+        ? RuleViolation.Of(Fault.WrongSigners, $"input {Input} of {Transaction.Id} is not signed by {Address}, the present signer that it names")
+        : RuleViolation.Of(Fault.BadSignature, $"the signature of input {Input} of {Transaction.Id} does not verify by {Address}");
 }
