@@ -16,17 +16,16 @@ public sealed partial class SourceTests
         "A source file has at most 500 lines.", "Move one of its jobs into a file of its own.",
         Texts.Where(file => Lines(file.Value) > LongestFile).Select(file => file.Key));
 
-    // Files with top-level statements have no namespace. Applications reach all subjects of Client with one using directive.
-    // The folders of the two databases hold the halves of one store, and share its namespace.
+    // Files with top-level statements have no namespace. In a few places, folders only sort the files of one namespace by subject.
     [Fact]
     public void A_namespace_is_the_path_of_its_folder() => Rule.Check(
         "A namespace is the path of its folder.", "Change the namespace, or move the file.",
         from file in Texts
         let named = Namespace().Match(file.Value)
         where named.Success && named.Groups["name"].Value != FolderOf(file.Key)
-        where named.Groups["name"].Value != "BloomCoin.Client" || !file.Key.StartsWith("src/BloomCoin.Client/", StringComparison.Ordinal)
-        where !FolderOf(file.Key).StartsWith("BloomCoin.Ledger.Storage.", StringComparison.Ordinal)
-            || named.Groups["name"].Value != "BloomCoin.Ledger.Storage"
+        where named.Groups["name"].Value
+            is not ("BloomCoin.Client" or "BloomCoin.Keys" or "BloomCoin.Ledger.Storage" or "BloomCoin.Node.Hosting")
+            || !FolderOf(file.Key).StartsWith($"{named.Groups["name"].Value}.", StringComparison.Ordinal)
         select $"{file.Key}: {named.Groups["name"].Value}");
 
     // The analyzer bans these members too, but a pragma can disable it. The watch of the thread pool cannot use a
