@@ -123,6 +123,14 @@ public sealed class PrivateKey : IDisposable
     public PeerCredential Certify(Hash256 certificate, ulong end, Hash256 genesisHash) =>
         new(PublicKey, end, SignBytes(PeerCredential.GetSignedBytes(genesisHash, end, certificate)));
 
+    /// <summary>Makes an external signer sign a text that is no transaction, to show that it holds the key.</summary>
+    /// <exception cref="SignerException">The signer has given no valid signature.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public void Probe()
+    {
+        if (Signer?.Probe() is { } fault) throw new SignerException($"the key {PublicKey} cannot sign: {fault}");
+    }
+
     public void Dispose() => _key?.Dispose();
 
     /// <summary>Returns null instead of throwing if the signer fails. <see cref="ExternalSigner.Fault"/> then has the cause.</summary>

@@ -44,8 +44,13 @@ public sealed class Purse
     internal int MaxSignedBytes { get; private init; } = Payment.MaxLength;
 
     /// <summary>Returns the same coins, from which only transactions are made that a key can sign. An SSH agent has a limit.</summary>
-    public Purse For(PrivateKey key) =>
-        new(_largest, Total, Count) { MaxSignedBytes = key.Signer?.Agent is null ? Payment.MaxLength : SshAgent.MaxSignedBytes };
+    public Purse For(PrivateKey key) => For([key]);
+
+    /// <summary>Returns the same coins for transactions that several keys sign. Without any, the unknown keys may be in agents.</summary>
+    public Purse For(IReadOnlyList<PrivateKey> keys) => new(_largest, Total, Count)
+    {
+        MaxSignedBytes = keys.Count > 0 && keys.All(key => key.Signer?.Agent is null) ? Payment.MaxLength : SshAgent.MaxSignedBytes,
+    };
 
     /// <summary>Returns what is left after a payment, including the payment's change.</summary>
     /// <remarks>Assumes that the coins beyond the largest ones are as large as the smallest of these, and that one has the rest.</remarks>
@@ -56,11 +61,11 @@ public sealed class Purse
         var (others, least) = (Total - _largest.Aggregate((UInt128)0, (sum, coin) => sum + coin.Amount), _largest.Max.Amount);
 
         // An assumed coin must not displace a listed one, which another transaction of the same plan may spend.
-        var room = Math.Min(spent.Count, Payment.MaxInputs - left.Count - (payment.Change >= least ? 1 : 0));
+        var change = payment.ListChange();
+        var room = Math.Min(spent.Count, Payment.MaxInputs - left.Count - change.Count(coin => coin.Amount >= least));
         for (var i = 0u; i < room && least > 0 && others > 0; i++, others -= UInt128.Min(least, others))
             left.Add(new SpendableCoin(new OutPoint(payment.Transaction.Id, uint.MaxValue - i), (ulong)UInt128.Min(least, others)));
-        if (payment.Change > 0) left.Add(new SpendableCoin(new OutPoint(payment.Transaction.Id, (uint)payment.Transaction.Outputs.Count - 1), payment.Change) { IsPending = true });
-        return new Purse(left, Total - payment.Inputs + payment.Change) { MaxSignedBytes = MaxSignedBytes };
+        return new Purse([.. left, .. change], Total - payment.Inputs + payment.Change) { MaxSignedBytes = MaxSignedBytes };
     }
 
     /// <summary>Adds a coin. Add each coin only once: a duplicate is noticed only while the coin is among the largest.</summary>

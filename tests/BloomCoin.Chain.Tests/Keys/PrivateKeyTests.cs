@@ -79,7 +79,7 @@ public sealed class PrivateKeyTests
         var seed = SHA256.HashData("a secret"u8);
         using var key = PrivateKey.FromSeed(seed);
         Assert.Equal($"the key of {key.Address}", key.ToString());
-        Assert.DoesNotContain(typeof(PrivateKey).GetProperties(), property => property.Name != nameof(PrivateKey.Address));
+        Assert.Equal(["Address", "PublicKey"], typeof(PrivateKey).GetProperties().Select(property => property.Name));
     }
 
     [Theory, InlineData(0), InlineData(31), InlineData(33)]
