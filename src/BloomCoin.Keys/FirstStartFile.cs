@@ -30,6 +30,11 @@ internal static class FirstStartFile
         DurableFile.FlushName(path);
     }
 
+    /// <summary>Looks beside a definition, and then in the folder that <see cref="FolderVariable"/> names, if there is one.</summary>
+    public static bool TryConsume(string definition, string? otherFolder, Hash256 genesis, DateTimeOffset now) =>
+        new[] { Path.GetDirectoryName(Path.GetFullPath(definition)), otherFolder }
+            .Any(folder => folder is [_, ..] && TryConsume(folder, genesis, now));
+
     /// <summary>Removes the file from a folder. Returns true if this very call has removed the original within its lifetime.</summary>
     public static bool TryConsume(string folder, Hash256 genesis, DateTimeOffset now)
     {

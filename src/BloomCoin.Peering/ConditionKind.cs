@@ -361,9 +361,14 @@ public enum ConditionKind
     // Tests: SlowPartsTests.
     PeerSlow = 62,
 
-    /// <summary>The silo has a key, but neither seals nor votes, because <c>Bloom:Mining:Enabled</c> is false.</summary>
-    /// <remarks>Remove that setting, or on a standby remove <c>Bloom:Mining:KeyFile</c>. Then restart the silo.</remarks>
-    // Tests: IneffectiveSettingsTests.
+    /// <summary>
+    /// The silo has a key, but neither seals nor votes, because the key is no sealer's, or because <c>Bloom:Mining:Enabled</c> is false.
+    /// </summary>
+    /// <remarks>
+    /// Name a sealer's key in <c>Bloom:Mining:KeyFile</c>, and remove <c>Bloom:Mining:Enabled</c>. On a standby, remove both settings. Then
+    /// restart the silo. With the key of a future sealer, the condition ends when the network adopts that key.
+    /// </remarks>
+    // Tests: IneffectiveSettingsTests, SealerStatusTests.
     SealingDisabled = 70,
 }
 

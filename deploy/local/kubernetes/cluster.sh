@@ -130,8 +130,12 @@ start_silos() {
     wait_for_silos
 }
 
-# An only sealer waits on an empty or restored database. Call this only when no payment can be missing there.
-resume_sealer() { eventually "the sealer goes on" kube exec deployment/compute --container silo -- bloom resume --yes; }
+# A pod cannot reach the file that permits the first start.
+begin_chain() {
+    local genesis
+    genesis="$(bloom network first-start "$folder/network/network.json" 2>/dev/null)" || return 0
+    eventually "the chain has begun" kube exec deployment/compute --container silo -- bloom network begin "$genesis"
+}
 
 # open_tunnel TARGET: sets node to the URL of a silo's own port.
 open_tunnel() {
@@ -166,7 +170,7 @@ start_cluster() {
     SECONDS=0 has_started=true
     say "starting PostgreSQL and the silos"
     start_silos
-    if rm "$folder"/network/first-start-* 2>/dev/null; then resume_sealer; fi   # a pod cannot remove that file
+    begin_chain
     open_tunnel deployment/compute
     pay "$node" "$folder/network/treasury.key"
     say "a payment is final, $SECONDS s after the start"

@@ -151,7 +151,7 @@ restore() {
     run_job backup
     run_job restore
     start_silos
-    resume_sealer
+    eventually "the sealer goes on" kube exec deployment/compute --container silo -- bloom resume --yes   # as the operator
 }
 
 test_cluster() {

@@ -14,8 +14,11 @@ public interface ISealerClient
     /// </summary>
     Task<bool> Resume(CancellationToken cancellation = default);
 
+    /// <inheritdoc cref="IFinalityGrain.PermitFirstStart"/>
+    Task<bool?> PermitFirstStart(CancellationToken cancellation = default);
+
     /// <summary>
-    /// Lets such a sealer stop waiting for one node, which its condition names. Final blocks that exist only on that node can be undone.
+    /// Lets a sealer that waits stop waiting for one node, which its condition names. Final blocks that exist only on that node can be undone.
     /// </summary>
     Task<LostReport> DeclareLost(string node, CancellationToken cancellation = default);
 
@@ -36,6 +39,9 @@ internal sealed class SealerClient(IGrainFactory grains, NodeCalls calls) : ISea
 
     public Task<bool> Resume(CancellationToken cancellation = default) =>
         calls.Retry(() => Finality.Resume(), cancellation);
+
+    public Task<bool?> PermitFirstStart(CancellationToken cancellation = default) =>
+        calls.Retry(() => Finality.PermitFirstStart(), cancellation);
 
     public Task<LostReport> DeclareLost(string node, CancellationToken cancellation = default) =>
         calls.Retry(() => Finality.DeclareLost(node), cancellation);

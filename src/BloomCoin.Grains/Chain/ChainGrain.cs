@@ -133,6 +133,8 @@ internal sealed class ChainGrain
         return wasWaiting;
     }
 
+    public Task<bool?> PermitFirstStart() => Voting?.PermitFirstStart() ?? Task.FromResult<bool?>(null);
+
     public async Task<LostReport> DeclareLost(string node)
     {
         var report = Voting is null ? new LostReport(IsLost: false, []) : await Voting.DeclareLost(node);

@@ -88,8 +88,9 @@ internal sealed class ChainWatch(
             IsRunning = key => votes.IsRunning(key) || HasSealedLately(chain.End, key),
         };
         conditions.Report(ConditionKind.SealerKeyTwice, report.DescribeEvidence(votes.Evidence.Recent) ?? Keys.Describe());
-        var jump = Own is null ? null : votes.Gate.FindClockJump(chain.Stored.Best.Timestamp);
-        conditions.Report(ConditionKind.ClockDiffers, SealerClock.Describe(jump));
+        var tipTime = chain.Stored.Best.Timestamp;
+        conditions.Report(ConditionKind.ClockDiffers,
+            Own is null ? null : SealerClock.Describe(votes.Gate.FindClockJump(tipTime)) ?? SealerClock.DescribeLag(tipTime, now));
         conditions.Report(ConditionKind.SealerNotVoting, report.DescribeAbsent(votes.Turnout));
         conditions.Report(ConditionKind.SealerLate, report.DescribeLate(votes.Turnout));
         conditions.Report(ConditionKind.SealerNotConnected, report.DescribeUnconnected(votes.Gate.Attendance.FindUnconnected()));

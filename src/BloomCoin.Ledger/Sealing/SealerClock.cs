@@ -21,6 +21,13 @@ internal sealed class SealerClock(TimeProvider time)
     public static string? Describe(TimeSpan? jump) => jump is not { } lead ? null : FormattableString.Invariant(
         $"This machine's clock has jumped {lead.TotalSeconds:0} s ahead, so it seals nothing for a minute. Set it back if it is wrong");
 
+    /// <summary>Says that the clock is too far behind the last block to date another one; null if it is not.</summary>
+    public static string? DescribeLag(uint tipTimestamp, DateTimeOffset now) =>
+        DateTimeOffset.FromUnixTimeSeconds(tipTimestamp) is var tip && tip > now + SealerWait.ClockMargin
+            ? $"The last block is dated {Stall.Format(tip)}, which is ahead of this machine's clock. Set the clock if it is wrong (NTP). "
+                + "Otherwise the sealer goes on by itself at that time"
+            : null;
+
     /// <summary>Returns how far the clock has jumped ahead; null if it has not, or is believed. Call it every few seconds.</summary>
     /// <param name="nextBlock">When the next block is expected. A jump up to there delays no block.</param>
     public TimeSpan? FindJump(DateTimeOffset nextBlock)

@@ -30,7 +30,10 @@ internal static class Stall
         return $"No block since {Format(since)}, because the chain waits for another sealer: {others + 1} of {sealers.Count} must run"
             + List("One of these must run, and be connected to this node", [.. awaited[false]])
             + List("These run but do not seal, and bloom status at their nodes says why", [.. awaited[true]])
-            + (hasRefusedEarly ? ". Or the clock of this machine is behind: it has refused a block that is dated ahead" : "");
+            + (hasRefusedEarly ? ". Or the clock of this machine is behind: it has refused a block that is dated ahead" : "")
+            + (own is { } key && !sealers.Contains(key)
+                ? $". This node's key {Short(key)} is no sealer of the next block: if the node should seal, check Bloom:Mining:KeyFile"
+                : "");
 
         string List(string advice, Hash256[] keys) => keys.Length == 0 ? ""
             : $". {advice}: {string.Join(", ", keys.Take(MostNamed).Select(Name))}"

@@ -82,8 +82,8 @@ public sealed record StoredFinality(string? State, long Revision, bool IsRestore
     public string? Place { get; init; }
 
     /// <summary>Returns whether the database is known to have left a place. An earlier version may have recorded fewer parts.</summary>
-    public bool HasLeft(string? recorded) =>
-        Place is not null && recorded is not null && !$"{Place} ".StartsWith($"{recorded} ", StringComparison.Ordinal);
+    public bool HasLeft(string? recorded) => Place is not null && recorded is not null
+        && !$"{Place} ".StartsWith($"{SqlitePlace.MatchMachine(recorded, Place)} ", StringComparison.Ordinal);
 }
 
 /// <summary>A step of finality.</summary>

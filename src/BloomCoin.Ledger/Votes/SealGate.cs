@@ -84,6 +84,7 @@ internal sealed class SealGate(
             Connected = _connected,
             Absent = Attendance.Absent,
             MayLackBlocks = recovery.Status.MayLackBlocks,
+            NeedsResume = recovery.Status.NeedsResume,
         };
     }
 

@@ -27,7 +27,7 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
     private volatile RecoveryStatus _status = new(Standing.Tries, [], MayLackBlocks: false);
 
     private WaitCause? _doubt;
-    private bool _hasStarted, _hasTriedNodes, _hasSeenOwnBlock, _isResumed;
+    private bool _hasStarted, _hasTriedNodes, _hasSeenOwnBlock, _isResumed, _isPermitted;
 
     /// <summary>What the first step has claimed, for its repetitions; null before it.</summary>
     private bool? _isFirstStart;
@@ -59,6 +59,9 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
 
     /// <summary>Lets the next step end the sealer's wait.</summary>
     public void Resume() => _isResumed = true;
+
+    /// <summary>Gives the next step the permission of a first start, as if the node had found its file.</summary>
+    public void PermitFirstStart() => _isPermitted = true;
 
     /// <summary>Stops waiting for one node. Returns false unless the word names exactly one awaited node, or has done so before.</summary>
     /// <remarks>An ID names only a database. Another one may be at its address now, so the sealer still waits for the address.</remarks>
@@ -107,7 +110,7 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
         }
 
         // Any start uses the permission up, because a founder whose store has the chain must not keep it for an empty one.
-        if (!_hasStarted && IsFounder(network) && (_isFirstStart ??= claimFirstStart()) && tree.Tip.Height == 0)
+        if (IsFounder(network) && ((!_hasStarted && (_isFirstStart ??= claimFirstStart())) || _isPermitted) && tree.Tip.Height == 0)
             memory = memory.PermitFirstStart();
         if (_doubt is { } cause && state.Key is not null) memory = memory.Suspect(cause, isKeyNew, now);
         if (_hasSeenOwnBlock) memory = memory.SeeOwnSignature(now);
@@ -148,7 +151,7 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
     {
         var (state, standing) = (step.State, step.Memory.Standing);
         (_hasStarted, _hasTriedNodes, _doubt, _hasSeenOwnBlock, _isResumed) = (true, step.Memory.HasTriedNodes, null, false, false);
-        _declared = null;
+        (_declared, _isPermitted) = (null, false);
         Nodes.Apply();
 
         var isHeld = key is { } own && standing is Standing.Tries or Standing.Waits && state.IsSealer(network, own);

@@ -134,8 +134,8 @@ public sealed class ClusterOptions
 
     /// <summary>
     /// Whether the sealer approves an amendment only on an HTTP request to the loopback address of a compute silo, so that
-    /// <see href="docs/security.md#a-stolen-gateway">a stolen gateway</see> cannot ask for an approval. The manifests for Azure switch it
-    /// on.
+    /// <see href="docs/security.md#a-stolen-gateway">a stolen gateway</see> cannot ask for an approval. The manifests for Kubernetes switch
+    /// it on.
     /// </summary>
     [Description("true or false")]
     public bool LocalApprovals { get; init; }

@@ -5,6 +5,7 @@ using BloomCoin.Grains;
 using BloomCoin.Keys;
 using BloomCoin.Ledger.Sealing;
 using BloomCoin.Node.Configuration;
+using BloomCoin.Peering;
 using BloomCoin.Phases.Kuramoto;
 
 namespace BloomCoin.Node.Hosting;
@@ -12,7 +13,9 @@ namespace BloomCoin.Node.Hosting;
 /// <summary>
 /// Keeps the cluster's miners running. Repeats the start order every two seconds, so that a miner is started again after its silo failed.
 /// </summary>
-internal sealed class MinerHost(IGrainFactory grains, MiningPlan plan, ChainParameters parameters, TimeProvider time, ILogger<MinerHost> log) : BackgroundService
+internal sealed class MinerHost(
+    IGrainFactory grains, MiningPlan plan, ChainParameters parameters, SiloConditions conditions, TimeProvider time, ILogger<MinerHost> log)
+    : BackgroundService
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
@@ -25,11 +28,20 @@ internal sealed class MinerHost(IGrainFactory grains, MiningPlan plan, ChainPara
     {
         if (plan.Miners == 0) return;
         var key = plan.Settings.Key!.Address;
-        if (!parameters.Definition!.MaySeal(key)) log.NoSealer(key, parameters.Name);
+        if (!parameters.Definition!.MaySeal(key))
+        {
+            log.NoSealer(key, parameters.Name);
+            conditions.Report(ConditionKind.SealingDisabled,
+                $"The key {key} is no sealer of {parameters.Name}, so this node does not seal. Check Bloom:Mining:KeyFile against bloom "
+                + "network show. If the key is to become a sealer, run bloom network propose --add at a sealer. If it is one already, "
+                + "take the definition of another node (bloom network export)");
+        }
+
         try
         {
             for (var redefined = parameters.Redefined; !parameters.Definition.MaySeal(key); redefined = parameters.Redefined)
                 await redefined.WaitAsync(stoppingToken);
+            conditions.Report(ConditionKind.SealingDisabled, null);
             while (true)
             {
                 var started = await Task.WhenAll(Enumerable.Range(0, plan.Miners).Select(number => Start(MinerName.Of(number))));
@@ -80,12 +92,9 @@ internal sealed record MiningPlan(int Miners, MinerSettings Settings)
     /// <param name="genesis">The genesis hash.</param>
     public MiningPlan GuardFirstStart(NodeOptions node, MiningOptions mining, Hash256 genesis)
     {
-        string?[] folders =
-            [Path.GetDirectoryName(Path.GetFullPath(node.Network)), Environment.GetEnvironmentVariable(FirstStartFile.FolderVariable)];
+        var folder = Environment.GetEnvironmentVariable(FirstStartFile.FolderVariable);
         return this with { Settings = Settings with { ClaimFirstStart = Claim } };
 
-        bool Claim() =>
-            folders.Any(folder => folder is [_, ..] && FirstStartFile.TryConsume(folder, genesis, TimeProvider.System.GetUtcNow()))
-            || !mining.GuardEmptyStore;
+        bool Claim() => FirstStartFile.TryConsume(node.Network, folder, genesis, TimeProvider.System.GetUtcNow()) || !mining.GuardEmptyStore;
     }
 }

@@ -1,10 +1,11 @@
 using System.ComponentModel;
+using BloomCoin.Chain;
 using BloomCoin.Client;
 using Microsoft.AspNetCore.Mvc;
 
 namespace BloomCoin.Web.Api;
 
-/// <summary>POST /resume and POST /lost/{node}</summary>
+/// <summary>POST /resume, POST /first-start/{genesis} and POST /lost/{node}</summary>
 internal static class ResumeRoute
 {
     public static void Map(IEndpointRouteBuilder api)
@@ -13,6 +14,10 @@ internal static class ResumeRoute
             .WithName("resumeSealer").WithSummary("Ends the wait of a sealer that may have forgotten its votes").WithTags("Chain")
             .WithDescription("If the sealer has forgotten votes, final blocks can be undone. "
                 + "An only sealer needs this route after a restore. Others need it only when too many were restored or are lost.");
+        api.MapPost("/first-start/{genesis}", PermitFirstStart).Requires(Right.Operate)
+            .WithName("permitFirstStart").WithSummary("Lets the only sealer of a new network begin its chain").WithTags("Chain")
+            .WithDescription("It ends no wait of a sealer that has a block, or was restored. Repeat it until resumed is true.")
+            .ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status404NotFound);
         api.MapPost("/lost/{**node}", DeclareLost).Requires(Right.Operate)
             .WithName("declareLost").WithSummary("Lets a waiting sealer stop waiting for one node").WithTags("Chain")
             .WithDescription("Final blocks that exist only on that node can be undone.")
@@ -21,6 +26,17 @@ internal static class ResumeRoute
 
     private static async Task<ResumedFacts> Resume([FromServices] ISealerClient sealer, CancellationToken cancellation) =>
         new(await sealer.Resume(cancellation));
+
+    private static async Task<Results<Ok<ResumedFacts>, ProblemHttpResult>> PermitFirstStart(
+        [FromServices] ISealerClient sealer, [FromServices] ChainParameters network,
+        [Description("The genesis hash of the new network.")] string genesis, CancellationToken cancellation)
+    {
+        if (!Hash256.TryParse(genesis, out var hash)) return Problem.Malformed("genesis is not a hash of 64 hexadecimal digits");
+        if (hash != network.GenesisHash) return Problem.Missing($"the node has another network, {network.Name} ({network.GenesisHash})");
+        return await sealer.PermitFirstStart(cancellation) is { } seals
+            ? TypedResults.Ok(new ResumedFacts(seals))
+            : Problem.Missing("the node has no sealer that waits only for its first start; bloom status says why it does not seal");
+    }
 
     private static async Task<Results<Ok<LostFacts>, ProblemHttpResult>> DeclareLost(
         [FromServices] ISealerClient sealer,

@@ -30,6 +30,8 @@ internal sealed class FakeFinalityGrain(FakeNode node) : Grain, IFinalityGrain
 {
     public Task<bool> Resume() => node.Resume(CancellationToken.None);
 
+    public Task<bool?> PermitFirstStart() => node.PermitFirstStart(CancellationToken.None);
+
     public Task<LostReport> DeclareLost(string node) => Reply(new LostReport(IsLost: false, []));
 
     public Task<LostReport> DeclareAllLost(string host) => DeclareLost(host);

@@ -110,6 +110,9 @@ internal sealed partial class FakeNode
         return wasWaiting;
     }, cancellation);
 
+    public Task<bool?> PermitFirstStart(CancellationToken cancellation = default) =>
+        Answer(() => IsSealerWaiting ? (bool?)null : true, cancellation);
+
     public Task<AppendReport> Append(BlockBatch blocks, CancellationToken cancellation = default) => Answer(() =>
     {
         BeforeAppend?.Invoke();

@@ -34,7 +34,7 @@ public sealed class RepeatedCallsTests
             () => node.Chain.FindBlockOf(transaction.Id), () => node.Chain.FindCommits(0), () => sealer.Resume(default),
             () => node.Chain.FindTransaction(transaction.Id), () => node.Chain.FindReceiptVotes(0),
             () => node.Chain.GetAmendments(), () => node.Chain.Approve(amendment), () => sealer.DeclareLost("sealer:8333", default),
-            () => sealer.DeclareAllLost("203.0.113.7", default), () => sealer.ListKnownNodes(default),
+            () => sealer.DeclareAllLost("203.0.113.7", default), () => sealer.ListKnownNodes(default), () => sealer.PermitFirstStart(default),
             () => node.Ledger.GetBalance(TestBlocks.Bob), () => node.Ledger.GetUnspent(TestBlocks.Bob, null, 1), () => node.Ledger.GetSupply(),
             () => node.Ledger.GetAvailable(TestBlocks.Bob), () => node.Ledger.FindOutputs([]), () => node.Ledger.GetHistory(TestBlocks.Bob, null, 1), () => node.Ledger.ListPayments(0, 1, 1),
             () => node.Ledger.FindClaims(TestBlocks.Bob, []), () => node.Ledger.GetOrderFunds(TestBlocks.Bob, []),

@@ -234,13 +234,24 @@ public sealed class UpAndDownTests : IDisposable
     {
         _cloud["waits"] = "";
         await _cloud.Succeed("up --yes");
-        Assert.Contains("bloom resume --yes", _cloud.Calls);
+        Assert.Contains("bloom network begin GENESIS", _cloud.Calls);
 
-        _cloud["waits"] = "";
+        (_cloud["waits"], _cloud[Kept("network/first-start-1")]) = ("restored", "");
         var (code, lines) = await _cloud.Run("up --yes");
         Assert.True(code != 0 && lines.Contains("the sealer still waits", StringComparison.Ordinal), lines);
         await _cloud.Succeed("up", answer: "yes");
         Assert.False(_cloud.Has("waits"));
+    }
+
+    [Fact]
+    public void No_function_of_up_replaces_one_of_a_file_that_it_reads()
+    {
+        string[] files = ["azure/up", "azure/common.sh", "azure/preflight.sh", "azure/costs.sh", "azure/secrets.sh", "kubernetes/waits.sh"];
+        var names = files.SelectMany(file => File.ReadLines(RepositoryFile.Path("deploy", file)))
+            .Select(line => line.Split("() {")).Where(parts => parts is [[not (' ' or '#'), ..], _]).Select(parts => parts[0]).ToList();
+
+        Assert.Contains("advise", names);
+        Assert.Distinct(names);
     }
 
     [Fact]

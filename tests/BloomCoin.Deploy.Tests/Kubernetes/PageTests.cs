@@ -55,10 +55,17 @@ public sealed class PageTests
                 using (var copy = Overlay.CopyWithNetworks())
                 {
                     File.CreateSymbolicLink(copy.Path("kubectl"), "/bin/echo");
-                    string[] begin =
-                        [$"PATH={copy.Root}:/usr/bin:/bin", RepositoryFile.Path("deploy/kubernetes/begin"), copy.Path(network)];
-                    Assert.Matches("(?s)rollout status deployment/gateway.* bloom resume --yes", GuidePage.Run("env", begin));
-                    Assert.DoesNotContain("bloom resume", GuidePage.Run("env", begin));
+                    var (bloom, original) = (Path.Combine(AppContext.BaseDirectory, "cli", "bloom"), copy.Path("original"));
+                    string Begin(string folder) => GuidePage.Run("env",
+                    [
+                        $"PATH={copy.Root}:{Environment.GetEnvironmentVariable("PATH")}", $"BLOOM={bloom}",
+                        RepositoryFile.Path("deploy/kubernetes/begin"), folder,
+                    ]);
+                    GuidePage.Run(bloom, ["network", "new", original, "--sealers", "1"]);
+
+                    Assert.DoesNotMatch("bloom (network begin|resume)", Begin(copy.Path(network)));   // this folder is a copy
+                    Assert.Matches("(?s)rollout status deployment/gateway.* bloom network begin [0-9a-f]{64}", Begin(original));
+                    Assert.DoesNotMatch("bloom (network begin|resume)", Begin(original));
                 }
 
                 break;

@@ -48,7 +48,7 @@ public sealed class TrialTests : IDisposable
         Assert.All(ClusterCalls, call => Assert.StartsWith($"kubectl {kubeconfig} --context kind-bloomcoin ", call));
         Assert.Matches("network new .* --coins 1000000 --min-block-time 200ms", Read("calls"));
         Assert.Matches("(?m)^dev bloom pay .* 1$", Read("calls"));
-        Assert.Single(Calls, IsResume);
+        Assert.Single(Calls, IsBegin);
         Assert.Empty(MistakeTests.Findings(Read("manifests.yaml")));
         Assert.All(Applied.Silos, silo => Assert.Equal("read", silo.Silo.Env.Single(one => one.Name == Rights).Value));
         var network = Read("data/kubernetes/kind/network/network.json");
@@ -56,7 +56,7 @@ public sealed class TrialTests : IDisposable
         _copy.Write("image", new string('b', 64));
         await Run(0, "");
 
-        Assert.DoesNotContain(Calls, IsResume);
+        Assert.DoesNotContain(Calls, IsBegin);
         Assert.Equal("bloomcoin:dev-bbbbbbbbbbbb bloomcoin:dev\n", Read("loaded"));
         Assert.All(Applied.Silos.SelectMany(silo => silo.Containers), one => Assert.Equal("bloomcoin:dev-bbbbbbbbbbbb", one.Image));
         Assert.Contains(Applied.Of<V1ConfigMap>(), map => map.Data.Values.Contains(network));
@@ -66,7 +66,7 @@ public sealed class TrialTests : IDisposable
 
         Assert.NotEqual(network, Read("data/kubernetes/kind/network/network.json"));
 
-        static bool IsResume(string call) => call.EndsWith("bloom resume --yes", StringComparison.Ordinal);
+        static bool IsBegin(string call) => call.EndsWith("bloom network begin GENESIS", StringComparison.Ordinal);
     }
 
     [Fact]

@@ -42,6 +42,8 @@ internal abstract class ScriptedFinality : IFinalityGrain, IAmendmentGrain
 
     public Task<bool> Resume() => throw new NotSupportedException();
 
+    public Task<bool?> PermitFirstStart() => throw new NotSupportedException();
+
     public Task<AmendmentView> GetAmendments() => Task.FromResult(new AmendmentView(null, Open, [], null, null));
 
     public Task<ApprovalReport> Approve(Amendment amendment) => throw new NotSupportedException();

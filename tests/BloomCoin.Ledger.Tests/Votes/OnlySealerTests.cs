@@ -41,6 +41,47 @@ public sealed class OnlySealerTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_permission_that_comes_after_the_start_lets_an_empty_sealer_try_its_peers_and_begin()
+    {
+        await _node.Empty();
+        Assert.False(await _node.Voting.PermitFirstStart());
+        Assert.True(Waits);
+
+        await _node.Meet(PeerContact.Complete);
+        Assert.Equal((true, false), (await _node.Voting.PermitFirstStart(), Waits));
+    }
+
+    [Theory]
+    [InlineData("restored"), InlineData("restored without a block"), InlineData("copied"), InlineData("synced")]
+    [InlineData("stopped"), InlineData("another key")]
+    public async Task A_permission_ends_no_other_wait(string cause)
+    {
+        var early = await _node.BackUp();
+        var block = await Seal();
+        if (cause == "stopped") await Stop(LongStop);
+        else if (cause is "synced" or "another key") await _node.Empty();
+        else await _node.Open(cause == "copied" ? _node.Replicate() : cause == "restored" ? await _node.BackUp() : early);
+        if (cause == "synced") await _node.Append(block);
+        if (cause != "stopped") await _node.Restart(cause == "another key" ? 'b' : 'a');
+
+        Assert.Null(await _node.Voting.PermitFirstStart());
+        if (cause == "another key") return;
+        await _node.Meet(PeerContact.Partial, Silence);
+        Assert.True(Waits);
+    }
+
+    [Fact]
+    public async Task A_sealer_whose_clock_was_set_back_names_the_clock_until_it_has_passed_the_last_block()
+    {
+        await Seal();
+        _node.Time.Error = -TimeSpan.FromHours(1);
+        Assert.Matches("last block is dated 2026-01-01 00:01:01Z.* goes on by itself", await _node.Read(ConditionKind.ClockDiffers));
+
+        _node.Time.Advance(TimeSpan.FromHours(1));
+        Assert.Null(await _node.Read(ConditionKind.ClockDiffers));
+    }
+
+    [Fact]
     public async Task The_permission_to_begin_outlasts_a_failed_write_and_a_crash()
     {
         (_node.MayBeginChain, _node.Faults.IsBroken) = (true, true);

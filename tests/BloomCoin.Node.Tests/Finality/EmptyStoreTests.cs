@@ -79,6 +79,28 @@ public sealed class EmptyStoreTests(PostgreSqlServer server)
         await network.AwaitWaitBeside(0, network.Rivals().X, Waits);
     }
 
+    /// <summary>Does what deploy/kubernetes/begin does, for a node that cannot reach the file.</summary>
+    [Fact]
+    public async Task The_permission_of_a_first_start_is_carried_to_the_node_once_and_ends_no_wait_after_a_restore()
+    {
+        await using var network = new RelayedNetwork(nodes: 1);
+        var (taken, genesis) = await Bloom.RunWithoutNode("network", "first-start", network.Files.Network);
+        Assert.Equal((0, 1), (taken, (await Bloom.RunWithoutNode("network", "first-start", network.Files.Network)).Code));
+        await network.Start(0);
+        await network.AwaitReason(0, Waits);
+
+        Assert.Equal(1, (await Bloom.Run(network[0], "network", "begin", $"{ChainParameters.Devnet.GenesisHash}")).Code);
+        Assert.True(await network.IsSealingHeld(0));
+        Assert.Equal(0, (await Bloom.Run(network[0], "network", "begin", genesis)).Code);
+        await network.Pay(0);
+
+        await network.Stop(0);
+        await using (var storage = await network.Stores[0].Open()) await storage.MarkRestored();
+        await network.Start(0);
+        Assert.Equal(1, (await Bloom.Run(network[0], "network", "begin", genesis)).Code);
+        Assert.True(await network.IsSealingHeld(0));
+    }
+
     [Fact]
     public async Task Without_the_guard_a_chain_begins_at_any_start_with_a_warning()
     {

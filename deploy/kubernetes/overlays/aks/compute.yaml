@@ -12,12 +12,6 @@ spec:
     spec:
       nodeSelector:
         bloomcoin/pool: compute
-      containers:
-        - name: silo
-          env:
-            # Otherwise a gateway's token, or its certificate, could make the sealer hand the network to another key.
-            - name: Bloom__Cluster__LocalApprovals
-              value: "true"
       # The Secrets Store driver reads the vault with the pod's identity. The silos' Secrets exist only while a pod mounts this volume.
       initContainers:
         - name: migrate

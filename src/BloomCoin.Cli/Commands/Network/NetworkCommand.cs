@@ -20,6 +20,7 @@ public static class NetworkCommand
             ProposalCommands.CreatePropose(context, node), ProposalCommands.CreateList(context, node),
             ProposalCommands.CreateApprove(context, node), ProposalCommands.CreateExport(context, node),
             ChangeNetwork.Create(context, node),
+            FirstStartCommands.CreateTake(context), FirstStartCommands.CreateBegin(context, node),
         };
 
     private static Verb CreateNew(CommandContext context)

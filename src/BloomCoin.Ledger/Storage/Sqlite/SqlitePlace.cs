@@ -10,31 +10,48 @@ namespace BloomCoin.Ledger.Storage;
 /// </remarks>
 internal static class SqlitePlace
 {
-    private const string MachineFile = "/etc/machine-id";
+    private const string Unknown = "unknown";
 
-    /// <summary>Files that show a container, or a system that makes up a new machine id at each boot.</summary>
-    private static readonly string[] WithoutMachine = ["/.dockerenv", "/run/.containerenv", "/run/machine-id"];
+    /// <summary>Begins a machine id that systemd has made up at this boot. Only a later boot shows whether the machine keeps it.</summary>
+    private const char Provisional = '~';
+
+    private static readonly string[] ContainerFiles = [".dockerenv", "run/.containerenv"];
 
     private static readonly string[] ContainerVariables = ["DOTNET_RUNNING_IN_CONTAINER", "KUBERNETES_SERVICE_HOST", "container"];
 
-    public static string Of(string file)
+    public static string Of(string file) => Of(file, "/", Environment.GetEnvironmentVariable);
+
+    /// <param name="file">The database.</param>
+    /// <param name="root">The root of the machine's files.</param>
+    /// <param name="variable">Reads the environment.</param>
+    public static string Of(string file, string root, Func<string, string?> variable)
     {
         var (creation, number) = FileIdentity.Of(file);
-        return Invariant($"sqlite {creation} {IdentifyMachine()} {number}").TrimEnd();
+        return Invariant($"sqlite {creation} {IdentifyMachine(root, variable)} {number}").TrimEnd();
     }
 
+    /// <summary>Returns a recorded place with the present machine, unless both machines are known and differ.</summary>
+    /// <remarks>A present id counts although it is provisional, because that is how the clone of a disk starts.</remarks>
+    public static string MatchMachine(string recorded, string present) =>
+        recorded.Split(' ') is ["sqlite", var creation, var before, .. var rest] && present.Split(' ') is ["sqlite", _, var now, ..]
+        && (before is Unknown or [Provisional, ..] || now == Unknown || before == now.TrimStart(Provisional))
+            ? string.Join(' ', ["sqlite", creation, now, .. rest])
+            : recorded;
+
     /// <summary>A container has no machine: its id is that of the image, and its volume may follow it to another host.</summary>
-    private static string IdentifyMachine()
+    private static string IdentifyMachine(string root, Func<string, string?> variable)
     {
-        if (Array.Exists(WithoutMachine, File.Exists)) return "unknown";
-        if (Array.Exists(ContainerVariables, name => Environment.GetEnvironmentVariable(name) is not null)) return "unknown";
+        if (Array.Exists(ContainerFiles, name => File.Exists(Path.Combine(root, name)))) return Unknown;
+        if (Array.Exists(ContainerVariables, name => variable(name) is not null)) return Unknown;
         try
         {
-            return Convert.ToHexStringLower(SHA256.HashData(File.ReadAllBytes(MachineFile))[..8]);   // the id itself is confidential
+            var id = File.ReadAllBytes(Path.Combine(root, "etc/machine-id"));
+            var hash = Convert.ToHexStringLower(SHA256.HashData(id)[..8]);   // the id itself is confidential
+            return File.Exists(Path.Combine(root, "run/machine-id")) ? Provisional + hash : hash;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            return "unknown";
+            return Unknown;
         }
     }
 }

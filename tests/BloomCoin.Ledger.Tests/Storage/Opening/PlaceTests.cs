@@ -30,6 +30,32 @@ public sealed class PlaceTests(PostgreSqlServer server) : IDisposable
     public void A_place_that_was_recorded_without_the_number_of_the_file_still_holds(string? recorded, bool hasLeft) =>
         Assert.Equal(hasLeft, new StoredFinality(null, 0, false) { Place = "sqlite 638 unknown 71" }.HasLeft(recorded));
 
+    /// <summary>A boot is a machine id, then "first" if systemd has just made it up, or "container".</summary>
+    [Theory]
+    [InlineData("a first", "a", false), InlineData("a", "a", false), InlineData("a", "a first", false)]
+    [InlineData("a first", "b first", false)]   // a system with a read-only /etc
+    [InlineData("a container", "b container", false), InlineData("a", "b container", false), InlineData("a container", "b", false)]
+    [InlineData("a", "b", true), InlineData("a", "b first", true)]   // clones of a disk
+    public void A_file_has_left_its_machine_only_if_both_machines_are_known_and_differ(string before, string now, bool hasLeft)
+    {
+        File.WriteAllText(PathOf("chain.db"), "");
+        Assert.Equal(hasLeft, new StoredFinality(null, 0, false) { Place = Boot(now) }.HasLeft(Boot(before)));
+
+        string Boot(string boot)
+        {
+            var root = _folder.CreateSubdirectory(boot);
+            File.WriteAllText(Path.Combine(root.CreateSubdirectory("etc").FullName, "machine-id"), boot[..1]);
+            if (boot[1..] == " first") File.WriteAllText(Path.Combine(root.CreateSubdirectory("run").FullName, "machine-id"), boot[..1]);
+            if (boot[1..] == " container") File.WriteAllText(Path.Combine(root.FullName, ".dockerenv"), "");
+            return SqlitePlace.Of(PathOf("chain.db"), root.FullName, _ => null);
+        }
+    }
+
+    [Theory]
+    [InlineData("sqlite 638 unknown", false), InlineData("sqlite 639 unknown", true), InlineData("sqlite 639 ~ab", true)]
+    public void An_unknown_machine_excuses_no_other_file(string recorded, bool hasLeft) =>
+        Assert.Equal(hasLeft, new StoredFinality(null, 0, false) { Place = "sqlite 638 ab" }.HasLeft(recorded));
+
     [Fact]
     public async Task A_copy_that_is_written_over_the_files_counts_as_restored_but_an_emptied_folder_does_not()
     {
