@@ -23,7 +23,27 @@ internal interface IConditionsGrain : IGrainWithStringKey
 /// <param name="Name">The silo's name.</param>
 /// <param name="Conditions">Its conditions.</param>
 [GenerateSerializer, Immutable, Alias("conditions.silo.v1"), EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SiloReport([property: Id(0)] SiloAddress Silo, [property: Id(1)] string Name, [property: Id(2)] ReportedCondition[] Conditions);
+public sealed record SiloReport([property: Id(0)] SiloAddress Silo, [property: Id(1)] string Name, [property: Id(2)] ReportedCondition[] Conditions)
+{
+    /// <summary>The silos that this one misses; null if it does not say.</summary>
+    [Id(3)]
+    internal AbsentSilos? Absent { get; init; }
+}
+
+/// <summary>The silos that have left the cluster, and whose places no other silo has taken.</summary>
+/// <param name="Version">The version of the membership for which the list holds.</param>
+/// <param name="Silos">The silos.</param>
+[GenerateSerializer, Immutable, Alias("conditions.absent-silos.v1")]
+internal sealed record AbsentSilos([property: Id(0)] long Version, [property: Id(1)] AbsentSilo[] Silos);
+
+/// <summary>A silo that has left the cluster.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="Roles">Its roles as flags; 0 if they never arrived.</param>
+/// <param name="Since">When it left.</param>
+/// <param name="IsLost">Whether it has ended without a shutdown.</param>
+[GenerateSerializer, Immutable, Alias("conditions.absent-silo.v1")]
+internal sealed record AbsentSilo(
+    [property: Id(0)] string Name, [property: Id(1)] int Roles, [property: Id(2)] DateTimeOffset Since, [property: Id(3)] bool IsLost);
 
 /// <summary>A condition of a silo.</summary>
 /// <param name="Kind">The number of its kind. A silo of a later version can have kinds that others do not know.</param>

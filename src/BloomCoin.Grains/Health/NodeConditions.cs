@@ -17,6 +17,7 @@ public sealed class NodeConditions : BackgroundService
     public static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
 
     private readonly SiloConditions _own;
+    private readonly LostSilos _lost;
     private readonly ILocalSiloDetails _silo;
     private readonly ISiloStatusOracle _silos;
     private readonly IGrainFactory _grains;
@@ -29,9 +30,10 @@ public sealed class NodeConditions : BackgroundService
     private volatile SiloReport[] _others = [];
 
     public NodeConditions(
-        SiloConditions own, ILocalSiloDetails silo, ISiloStatusOracle silos, IGrainFactory grains, IMeterFactory meters, TimeProvider time, ILogger<NodeConditions> log)
+        SiloConditions own, LostSilos lost, ILocalSiloDetails silo, ISiloStatusOracle silos, IGrainFactory grains, IMeterFactory meters,
+        TimeProvider time, ILogger<NodeConditions> log)
     {
-        (_own, _silo, _silos, _grains, _time, _log) = (own, silo, silos, grains, time, log);
+        (_own, _lost, _silo, _silos, _grains, _time, _log) = (own, lost, silo, silos, grains, time, log);
         meters.CreateBloomMeter().CreateObservableGauge(
             "bloom.node.condition",
             () =>
@@ -78,9 +80,11 @@ public sealed class NodeConditions : BackgroundService
 
         try
         {
-            var node = await _grains.GetGrain<IConditionsGrain>(IConditionsGrain.Key).Report(Report()).WaitAsync(Period, _time, stopping);
+            var own = Report() with { Absent = _lost.Share() };
+            var node = await _grains.GetGrain<IConditionsGrain>(IConditionsGrain.Key).Report(own).WaitAsync(Period, _time, stopping);
             var others = node.Silos.Where(silo => !silo.Silo.Equals(_silo.SiloAddress));
             _others = [.. node.IsSettled ? others : others.UnionBy(_others, silo => silo.Silo)];
+            _lost.Follow(own, others);
         }
         catch (Exception exception)
         {

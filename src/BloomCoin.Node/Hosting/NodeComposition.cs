@@ -128,7 +128,6 @@ internal sealed class NodeComposition(
             IsClosed = () => !_http.Public && parameters.Definition?.Members is not null,
             ReadCheckedHeight = () => restored?.CheckedHeight,
         };
-        services.AddSingleton<LostSilos>().AddHostedService(provider => provider.GetRequiredService<LostSilos>());
         services.AddSingleton(link).AddBloomCoinWeb(settings).Replace(ServiceDescriptor.Singleton(silo =>
         {
             var (local, calls) = (silo.GetRequiredService<LocalChain>(), silo.GetRequiredService<StoreMetrics>().Calls);

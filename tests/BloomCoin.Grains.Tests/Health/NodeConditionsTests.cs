@@ -189,7 +189,7 @@ public sealed class NodeConditionsTests
             ((OneGrain)grains).Grain = this;
             var silos = DispatchProxy.Create<ISiloStatusOracle, LiveSilos>();
             ((LiveSilos)silos).Scene = scene;
-            _node = new NodeConditions(Own, this, silos, grains, _meters, scene.Time, this);
+            _node = new NodeConditions(Own, new LostSilos(null!, _ => null, scene.Time), this, silos, grains, _meters, scene.Time, this);
             _ = _node.StartAsync(CancellationToken.None);
         }
 
