@@ -119,14 +119,6 @@ internal sealed class NodeUnderTest : IDisposable
         return string.Join(", ", counts.Where(one => one.Count > 0).Select(one => $"{one.Count} {one.Reason}").DefaultIfEmpty("none"));
     }
 
-    /// <summary>Gives all its threads a quarter of the share of the processor that others get. New threads inherit that.</summary>
-    public void SlowDown()
-    {
-        var threads = Directory.GetDirectories($"/proc/{_process.Id}/task").Select(Path.GetFileName).OfType<string>();
-        using var renice = ChildProcess.StartCommand("renice", ["renice", "-n", "6", "-p", .. threads]);
-        renice.Exit().GetAwaiter().GetResult();
-    }
-
     /// <summary>Pauses the process for some time. Its sockets stay open.</summary>
     public async Task Pause(TimeSpan duration)
     {

@@ -1,6 +1,4 @@
 using BloomCoin.Benchmarks;
-using BloomCoin.Benchmarks.Busy;
-using BloomCoin.Benchmarks.Cluster;
 using BloomCoin.Benchmarks.Comparison;
 using BloomCoin.Benchmarks.Overload;
 using BloomCoin.Benchmarks.Payments;
@@ -10,7 +8,6 @@ using BloomCoin.Benchmarks.Rules;
 using BloomCoin.Benchmarks.Scale;
 using BloomCoin.Benchmarks.Serving;
 using BloomCoin.Benchmarks.Sockets;
-using BloomCoin.Benchmarks.Startup;
 using BloomCoin.Benchmarks.Sync;
 using BloomCoin.Node.Hosting;
 
@@ -60,7 +57,11 @@ var kernels = new Kernels(isQuick);
 Benchmark[] benchmarks =
 [
     new("headers", kernels.MeasureLong<HeaderBenchmark>, Smoke.Alone),
-    new("blocks", kernels.MeasureLong<BlockBenchmark>, Smoke.Alone),
+    new("blocks", async () =>
+    {
+        await kernels.MeasureLong<BlockBenchmark>();
+        if (!isQuick) await CostlyBlockBenchmark.Run();
+    }, Smoke.Alone),
     new("phases", async () =>
     {
         await kernels.MeasureShort<MergeBenchmark>();
@@ -68,17 +69,12 @@ Benchmark[] benchmarks =
         await kernels.MeasureShort<KuramotoBenchmark>();
     }, Smoke.Alone),
     new("merge", MergeComparison.Run, Smoke.WithNumPy),
-    new("costly-blocks", CostlyBlockBenchmark.Run, Smoke.Alone),
-    new("sync", SyncBenchmark.Run, Smoke.WithPostgreSql),
     new("disk", DiskBenchmark.Run),
     new("aged", AgedBenchmark.Run, Smoke.WithPostgreSql),
     new("questions", QuestionsBenchmark.Run, Smoke.WithPostgreSql),
-    new("startup", StartupBenchmark.Run, Smoke.WithPostgreSql),
     new("receive", () => ReceiveBenchmark.Run(isQuick)),
     new("accept", AcceptBenchmark.Run),
     new("scale", ScaleBenchmark.Run, Smoke.WithPostgreSql),
-    new("balance", BalanceBenchmark.Run, Smoke.WithPostgreSql),
-    new("relay", RelayBenchmark.Run, Smoke.WithPostgreSql),
     new("latency", LatencyBenchmark.Run, Smoke.WithPostgreSql),
     new("neo", () => NeoBenchmark.Run(neo!)) { Lack = NeoBenchmark.FindLack(neo) },
     new("baseline", () => NeoBenchmark.RunBeside(baseline!))
@@ -87,9 +83,6 @@ Benchmark[] benchmarks =
     },
     new("overload", OverloadBenchmark.Run, Smoke.WithPostgreSql),
     new("readers", ReadersBenchmark.Run, Smoke.WithPostgreSql),
-    new("burst", () => ThroughputBenchmark.RunBurst(Environment.GetEnvironmentVariable("BLOOM_BENCH_SEALERS")), Smoke.Alone),
-    new("busy", BusyBenchmark.Run),
-    new("payments", () => ThroughputBenchmark.RunStores(Environment.GetEnvironmentVariable("BLOOM_BENCH_STORE")), Smoke.WithPostgreSql),
     new("wallet", WalletBenchmark.Run, Smoke.Alone),
 ];
 

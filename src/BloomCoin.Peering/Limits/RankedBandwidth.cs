@@ -5,7 +5,7 @@ namespace BloomCoin.Peering.Limits;
 /// </summary>
 /// <remarks>
 /// Each tier has its own pacer. With a single one, a sealer's block would find the bucket emptied by strangers, and wait for the timer and
-/// for their debt of up to a second: when all peers of <c>bench busy</c> fetch everything, payments then take four times as long.
+/// for their debt of up to a second: when all peers of a busy node fetch everything, payments then take four times as long.
 /// Sent bytes are also charged to the later tiers. Each pacer allows a twentieth less than the next one, so no tier starves.
 /// </remarks>
 /// <param name="limit">The bytes a second; 0 means unlimited.</param>

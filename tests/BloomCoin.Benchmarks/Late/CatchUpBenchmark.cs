@@ -15,8 +15,6 @@ namespace BloomCoin.Benchmarks.Late;
 /// <remarks>Rates are for a second of processor time of the node, its database server, and the follower.</remarks>
 internal sealed class CatchUpBenchmark(FastChain chain, LateNodes nodes)
 {
-    private static readonly string? Baseline = Environment.GetEnvironmentVariable("BLOOM_BENCH_BASELINE");
-
     /// <summary>The time after which a follower stops, so that a slow one does not take hours.</summary>
     private static readonly TimeSpan LongestFollow = TimeSpan.FromSeconds(20);
 
@@ -30,7 +28,7 @@ internal sealed class CatchUpBenchmark(FastChain chain, LateNodes nodes)
     {
         using var served = nodes.CreateFolder(chain.Whole);
         using var source = await nodes.Start([served.Setting]);
-        Console.WriteLine("\n| fast blocks | version | a second of processor time | a second | KB written |\n|---|---|---|---|---|");
+        Console.WriteLine("\n| fast blocks | a second of processor time | a second | KB written |\n|---|---|---|---|");
         if (store is null or "SQLite") await Compare("SQLite", source, earlier: null);
         if (store is not (null or "PostgreSQL")) return;
         await using var server = _server = PostgreSqlServer.Own(AgedBenchmark.Recommended);
@@ -40,31 +38,26 @@ internal sealed class CatchUpBenchmark(FastChain chain, LateNodes nodes)
     /// <param name="earlier">The database with <see cref="FastChain.Earlier"/>; null on SQLite.</param>
     private async Task Compare(string store, NodeUnderTest source, string? earlier)
     {
-        (string Name, string[]? Program)[] versions = [("this", null)];
-        if (Baseline is not null) versions = [("0.6.0", ["dotnet", Baseline]), .. versions];
         foreach (var start in LateBenchmark.Includes("sync") ? Sizes.Cases(0, chain.EarlierHeight) : [chain.EarlierHeight])
         {
-            foreach (var (version, program) in versions)
+            using var folder = nodes.CreateFolder(earlier is null && start > 0 ? chain.Earlier : null);
+            var database = earlier is null ? null : await (start > 0 ? _server!.CopyDatabase(earlier) : _server!.CreateDatabase());
+            string[] storage = database is null
+                ? [folder.Setting]
+                : ["--Bloom:Storage:Provider=PostgreSql", $"--Bloom:Storage:ConnectionString={database}"];
+            _store = database ?? Path.Combine(folder.Path, ChainStorage.ChainFile);
+            var peers = NodeUnderTest.ConnectTo(LateBenchmark.Includes("sync") ? [source] : []);
+            using var node = await nodes.Start([.. storage, .. peers]);
+            if (LateBenchmark.Includes("sync"))
             {
-                using var folder = nodes.CreateFolder(earlier is null && start > 0 ? chain.Earlier : null);
-                var database = earlier is null ? null : await (start > 0 ? _server!.CopyDatabase(earlier) : _server!.CreateDatabase());
-                string[] storage = database is null
-                    ? [folder.Setting]
-                    : ["--Bloom:Storage:Provider=PostgreSql", $"--Bloom:Storage:ConnectionString={database}"];
-                _store = database ?? Path.Combine(folder.Path, ChainStorage.ChainFile);
-                var peers = NodeUnderTest.ConnectTo(LateBenchmark.Includes("sync") ? [source] : []);
-                using var node = await nodes.Start([.. storage, .. peers], program);
-                if (LateBenchmark.Includes("sync"))
-                {
-                    await Measure($"{store}: sync from {start:n0}", version, node,
-                        async () => await nodes.AwaitHeight(node, start + chain.Height - chain.EarlierHeight) - start);
-                }
-
-                if (start == 0 || !LateBenchmark.Includes("follow")) continue;
-                var client = await node.Client();
-                await Measure($"{store}: follow blocks", version, node, () => FollowBlocks(client, isBaseline: program is not null));
-                await Measure($"{store}: follow payments", version, node, () => FollowPayments(node));
+                await Measure($"{store}: sync from {start:n0}", node,
+                    async () => await nodes.AwaitHeight(node, start + chain.Height - chain.EarlierHeight) - start);
             }
+
+            if (start == 0 || !LateBenchmark.Includes("follow")) continue;
+            var client = await node.Client();
+            await Measure($"{store}: follow blocks", node, () => FollowBlocks(client));
+            await Measure($"{store}: follow payments", node, () => FollowPayments(node));
         }
     }
 
@@ -93,18 +86,14 @@ internal sealed class CatchUpBenchmark(FastChain chain, LateNodes nodes)
         return database;
     }
 
-    /// <summary>The client of version 0.6.0 asks for one block after the other.</summary>
-    private async Task<int> FollowBlocks(IBloomClient client, bool isBaseline)
+    private async Task<int> FollowBlocks(IBloomClient client)
     {
         var (first, clock) = (chain.Height / 2, Stopwatch.StartNew());
         var after = (await client.Chain.GetBlockAt(first))!.Hash;
-        var blocks = isBaseline
-            ? AsyncEnumerable.Range(first + 1, chain.Height).Select(async (height, end) => (await client.Chain.GetBlockAt(height, end))!)
-            : client.FollowFinalBlocks(after);
-        return await blocks.Take(chain.Height / 5).TakeWhile(_ => clock.Elapsed < LongestFollow).CountAsync();
+        return await client.FollowFinalBlocks(after).Take(chain.Height / 5).TakeWhile(_ => clock.Elapsed < LongestFollow).CountAsync();
     }
 
-    /// <summary>Reads the shop's stream over HTTP, so that each version runs its own follower.</summary>
+    /// <summary>Reads the shop's stream over HTTP.</summary>
     private async Task<int> FollowPayments(NodeUnderTest node)
     {
         var (count, clock) = (0, Stopwatch.StartNew());
@@ -116,12 +105,12 @@ internal sealed class CatchUpBenchmark(FastChain chain, LateNodes nodes)
         return count;
     }
 
-    private async Task Measure(string what, string version, NodeUnderTest node, Func<Task<int>> work)
+    private async Task Measure(string what, NodeUnderTest node, Func<Task<int>> work)
     {
         var (before, clock) = (await ReadCost(node), Stopwatch.StartNew());
         var count = await work();
         var (elapsed, after) = (clock.Elapsed, await ReadCost(node));
-        Console.WriteLine($"| {what} | {version} | {count / (after.Cpu - before.Cpu).TotalSeconds:n0} | {count / elapsed.TotalSeconds:n0} "
+        Console.WriteLine($"| {what} | {count / (after.Cpu - before.Cpu).TotalSeconds:n0} | {count / elapsed.TotalSeconds:n0} "
             + $"| {(after.Written - before.Written) / 1000.0 / count:0.0} |");
     }
 

@@ -4,9 +4,8 @@ namespace BloomCoin.Benchmarks.Late;
 
 /// <summary>Measures what it costs to come late to a million fast blocks: for a new node, a follower, a sealer and a member.</summary>
 /// <remarks>
-/// BLOOM_BENCH_BLOCKS sets the length of the chain, and BLOOM_BENCH_CHAIN names a folder that keeps it for later runs. BLOOM_BENCH_BASELINE
-/// is the BloomCoin.Node.dll of version 0.6.0; without it, there is no baseline. BLOOM_BENCH_PARTS selects some of sync, follow, heap,
-/// replace, memory and payments.
+/// BLOOM_BENCH_BLOCKS sets the length of the chain, and BLOOM_BENCH_CHAIN names a folder that keeps it for later runs. BLOOM_BENCH_PARTS
+/// selects some of sync, follow, heap, replace, memory and payments.
 /// </remarks>
 internal static class LateBenchmark
 {

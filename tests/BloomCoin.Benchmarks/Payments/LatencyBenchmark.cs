@@ -1,4 +1,3 @@
-using BloomCoin.Benchmarks.Busy;
 
 namespace BloomCoin.Benchmarks.Payments;
 
@@ -13,6 +12,10 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
 
     /// <summary>The seconds between two single payments. The chain pauses meanwhile, and all sealers bloom.</summary>
     private const double Pause = 7;
+
+    private const string HeapLimit = "DOTNET_GCHeapHardLimit", ContainerHeap = "0x30000000";
+
+    private static readonly string[] Settings = [Deployment.Untrusting, "--Bloom:Gateway:MaxConnections=4000"];
 
     private static readonly NetworkPlan Fast = new(Sizes.Nodes(4), MinBlockTimeMs);
 
@@ -42,7 +45,7 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
         Console.WriteLine("| network | load | final/s | acknowledged, ms: p50 | final, ms: p50 | p99 | blocks | orphaned "
             + "| rounds for a bloom: p50, p99, mean | cores | MB | violations, dropped messages | longest log | us a check |");
         Console.WriteLine("|---|---|---|---|---|---|---|---|---|---|---|---|---|---|");
-        Environment.SetEnvironmentVariable(BusyBenchmark.HeapLimit, BusyBenchmark.ContainerHeap);
+        Environment.SetEnvironmentVariable(HeapLimit, ContainerHeap);
         await Measure("baseline", Fast with { MinBlockTimeMs = null }, run => run.MeasureLoads(Light, Full));
         await Measure("fast", Fast, run => run.MeasureLoads(Light, Steady, Full));
         await Measure("timeline", Fast, run => run.MeasureTimeline());
@@ -56,14 +59,14 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
         await Measure("alone", Fast with { Sealers = 1 }, run => run.MeasureRows(Light with { Count = Light.Count / 5 }));
         await Measure("faults", Tolerant with { Delay = TimeSpan.Zero }, run => run.MeasureFaults());
         await Measure("signer", Fast, run => run.MeasureSigners());
-        Environment.SetEnvironmentVariable(BusyBenchmark.HeapLimit, null);
+        Environment.SetEnvironmentVariable(HeapLimit, null);
     }
 
     private static async Task Measure(
         string name, NetworkPlan plan, Func<LatencyBenchmark, Task> rows, Func<NetworkPlan, string[], Task<Deployment>>? start = null)
     {
         if (Networks?.Contains(name, StringComparison.Ordinal) == false) return;
-        await using var network = await (start ?? Deployment.OnSqlite)(plan, BusyBenchmark.Settings);
+        await using var network = await (start ?? Deployment.OnSqlite)(plan, Settings);
         network.Entries = [network.Entries[0]];
         await network.DivideCoins(50_000);
         await rows(new LatencyBenchmark(name, network));

@@ -17,7 +17,7 @@ namespace BloomCoin.Benchmarks.Sync;
 /// <remarks>BLOOM_BENCH_PAYMENTS sets the number of payments, and BLOOM_BENCH_STORE selects SQLite or PostgreSQL.</remarks>
 internal static class DiskBenchmark
 {
-    /// <summary>The number of coins in "bench payments", and about the payments in one of its blocks.</summary>
+    /// <summary>The number of coins, and about the payments in a block under full load.</summary>
     private const int Coins = 100_000, PerBlock = 4000;
 
     private const int LongestList = 2400;   // outputs in a transaction of nearly 100 KB

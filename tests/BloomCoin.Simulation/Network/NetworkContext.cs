@@ -33,7 +33,7 @@ public sealed record NodeSettings
 internal class NetworkContext
 {
     /// <summary>
-    /// The time from the last byte of a block to its announcement: about the 99th percentile on SQLite (./dev bench relay). A
+    /// The time from the last byte of a block to its announcement: about the 99th percentile on SQLite. A
     /// batch of transactions takes as long here.
     /// </summary>
     public static readonly TimeSpan Validation = TimeSpan.FromMilliseconds(5.8);

@@ -4,7 +4,7 @@ using BloomCoin.Peering;
 using BloomCoin.Peering.Gossip;
 using BloomCoin.Peering.Protocol;
 
-namespace BloomCoin.Benchmarks.Busy;
+namespace BloomCoin.Benchmarks.Payments;
 
 /// <summary>A light peer that notes when it hears of a block, and that can fetch every payment and block as a full node does.</summary>
 /// <param name="number">Determines its address.</param>

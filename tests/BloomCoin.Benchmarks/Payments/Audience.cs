@@ -4,19 +4,18 @@ using System.Net.ServerSentEvents;
 using System.Text.Json;
 using BloomCoin.Abstractions;
 using BloomCoin.Api;
-using BloomCoin.Benchmarks.Payments;
 using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Testing;
 
-namespace BloomCoin.Benchmarks.Busy;
+namespace BloomCoin.Benchmarks.Payments;
 
 /// <summary>The peers and payment streams of one node. Their delays count from the node's own event of a block.</summary>
 internal sealed class Audience : IAsyncDisposable
 {
-    public const int FullNodes = 20;
+    private const int FullNodes = 20;
 
-    public static readonly int Peers = Sizes.Peers(3000);
+    private static readonly int Peers = Sizes.Peers(3000);
 
     private readonly CancellationTokenSource _end = new();
     private readonly List<ListeningPeer> _peers = [];
@@ -41,12 +40,6 @@ internal sealed class Audience : IAsyncDisposable
             _running.Add(Follow(await network.Http.GetStreamAsync(EntryOf(number).Api($"addresses/{address}/payments"), _end.Token)));
 
         NodeUnderTest EntryOf(int number) => network.Entries[number % network.Entries.Count];
-    }
-
-    /// <summary>Lets this many peers fetch every payment and block.</summary>
-    public void LetFetch(int peers)
-    {
-        foreach (var (number, peer) in _peers.Index()) peer.Fetches = number < peers;
     }
 
     public void Heard(Hash256 block) => _lastHeard[block] = Stopwatch.GetTimestamp();
