@@ -63,7 +63,7 @@ public sealed class ClusterPageTests : IAsyncDisposable
         await ExpectReader();
 
         await StartSilo(_servers[4], isGateway: true);
-        await Reload(balancing += $"    server gateway-3 {_servers[4].Host.Address}:8333\n");
+        await Reload(balancing = string.Join('\n', balancing.Split('\n').SelectMany(WithThirdGateway)));
         foreach (var gateway in _servers[2..4])
         {
             var others = balancing.Split('\n').Where(line => !line.Contains(gateway.Host.Address, StringComparison.Ordinal));
@@ -73,6 +73,11 @@ public sealed class ClusterPageTests : IAsyncDisposable
 
         await PayAt(Reader);
         await ExpectReader();
+        await Eventually.Passes(() => Follow(Reader, "bloom --node 10.0.0.7:8080 status"));
+
+        string[] WithThirdGateway(string line) => line.Split($"gateway-2 {_servers[3].Host.Address}") is [var start, var port]
+            ? [line, $"{start}gateway-3 {_servers[4].Host.Address}{port}"]
+            : [line];
     }
 
     public async ValueTask DisposeAsync()
@@ -133,6 +138,7 @@ public sealed class ClusterPageTests : IAsyncDisposable
         var settings = Settings(server);
         settings["Cluster"]!["AdvertisedAddress"] = server.Host.Address;
         if (isGateway) settings["Roles"] = "Gateway";
+        if (isGateway) settings.Remove("Mining");
         await Restart(server, settings);
     }
 
