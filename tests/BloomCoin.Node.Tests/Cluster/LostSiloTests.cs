@@ -5,11 +5,13 @@ namespace BloomCoin.Node.Tests.Cluster;
 [Trait("Needs", "Time"), Trait("Needs", "PostgreSQL"), Collection(SiloCluster.OneAtATime)]
 public sealed class LostSiloTests(PostgreSqlServer server)
 {
+    private const string Named = "--Bloom:Cluster:SiloName=compute-2";
+
     [Fact]
     public async Task A_gateway_that_starts_later_names_a_lost_compute_silo_and_does_not_replace_it()
     {
         await using var cluster = await SiloCluster.StartHosted(await server.CreateDatabase(), Settings, detectsFailures: true);
-        await cluster.Add(new ClusterSilo("compute-2", cluster.Database, Settings));
+        await cluster.Add(new ClusterSilo("compute-2", cluster.Database, store => Settings(store) with { More = [Named] }));
         await Eventually.Passes(async () => Assert.Contains("compute-2", await ReadStatus("gateway-1"), StringComparison.Ordinal));
         await cluster["compute-2"].Node.Kill();
         await Names("gateway-1");
