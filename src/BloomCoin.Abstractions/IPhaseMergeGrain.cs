@@ -9,7 +9,7 @@ namespace BloomCoin.Abstractions;
 internal interface IPhaseMergeGrain : IGrainWithIntegerKey
 {
     /// <summary>
-    /// Verifies the claimed coherences, merges the valid contributions and returns the verdicts. The caller may reuse the blob when the
+    /// Verifies the stated coherences, merges the valid contributions and returns the verdicts. The caller may reuse the blob when the
     /// call completes.
     /// </summary>
     [Alias("merge"), Needs(Right.Operate)]

@@ -118,15 +118,15 @@ public sealed class Block : IEncodedValue<Block>
         if (violation is not null)
             return false;
 
-        var claimed = ReadUInt32LittleEndian(rest.Span);
+        var stated = ReadUInt32LittleEndian(rest.Span);
         rest = rest[sizeof(uint)..];
-        if (claimed > rest.Length / MinTransactionLength)
+        if (stated > rest.Length / MinTransactionLength)
         {
-            violation = RuleViolation.Of(Fault.Truncated, $"{rest.Length} bytes are left for {claimed} transactions");
+            violation = RuleViolation.Of(Fault.Truncated, $"{rest.Length} bytes are left for {stated} transactions");
             return false;
         }
 
-        transactions = new Transaction[claimed];
+        transactions = new Transaction[stated];
         for (var i = 0; i < transactions.Length; i++)
         {
             if (!TryTake(ref rest, "transaction", out var part, out violation)

@@ -199,7 +199,7 @@ public sealed record NetworkDefinition(
     public string ToJson() => NetworkFile.Write(this);
 
     /// <summary>Returns the definition file with each <see cref="SealerChange.IsAmendment"/>, which verifiers of receipts need.</summary>
-    public string ToMarkedJson() => NetworkFile.Write(this, marksAmendments: true);
+    public string ToExportedJson() => NetworkFile.Write(this, flagsAmendments: true);
 
     private void AppendCoins(IncrementalHash hash, ulong reward)
     {

@@ -52,7 +52,7 @@ internal static class NetworkFile
         }
     }
 
-    public static string Write(NetworkDefinition definition, bool marksAmendments = false) => JsonSerializer.Serialize(
+    public static string Write(NetworkDefinition definition, bool flagsAmendments = false) => JsonSerializer.Serialize(
         new WrittenDefinition(
             definition.Name,
             definition.GenesisTime,
@@ -69,7 +69,7 @@ internal static class NetworkFile
             definition.IdleTime,
             definition.Symbol == NetworkDefinition.DefaultSymbol ? null : definition.Symbol,
             definition.Changes.Count == 0 ? null : [.. definition.Changes.Select((change, i) =>
-                Written(change, i == 0 ? definition.Sealers : definition.Changes[i - 1].Sealers, marksAmendments))],
+                Written(change, i == 0 ? definition.Sealers : definition.Changes[i - 1].Sealers, flagsAmendments))],
             definition.Seeds.Count == 0 ? null : definition.Seeds),
         WrittenContext.Default.WrittenDefinition) + "\n";
 
@@ -79,7 +79,7 @@ internal static class NetworkFile
         definition.FirstSigners.GetValueOrDefault(output.Address) is { } signers ? new(signers.Threshold, ToText(signers.Keys)) : null);
 
     /// <summary>Returns an entry of <c>changes</c>. One that changes something else does not repeat the same sealers.</summary>
-    private static WrittenChange Written(SealerChange change, IReadOnlyList<Hash256> before, bool marksAmendments) => new(
+    private static WrittenChange Written(SealerChange change, IReadOnlyList<Hash256> before, bool flagsAmendments) => new(
         change.Height,
         change is not { Reward: null, Quorum: null, FeeRate: null, Parent: null, AddsClaims: false, AddsSigners: false }
         && change.Sealers.SequenceEqual(before)
@@ -87,7 +87,7 @@ internal static class NetworkFile
             : ToText(change.Sealers),
         change.Quorum,
         change.Parent?.ToString(),
-        marksAmendments && change.IsAmendment ? true : null,
+        flagsAmendments && change.IsAmendment ? true : null,
         ToCoins(change.Reward),
         change.FeeRate,
         change.AddsClaims ? true : null,

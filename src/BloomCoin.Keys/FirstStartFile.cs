@@ -39,13 +39,13 @@ internal static class FirstStartFile
     public static bool TryConsume(string folder, Hash256 genesis, DateTimeOffset now)
     {
         var path = PathOf(folder, genesis);
-        var claimed = $"{path}.{Guid.NewGuid():N}.used";
+        var taken = $"{path}.{Guid.NewGuid():N}.used";
         try
         {
             if (!File.Exists(path)) return false;
-            File.Move(path, claimed, overwrite: true);   // a plain rename; deleting a file that is gone would not fail
-            var isValid = File.ReadAllText(claimed) == Describe(claimed) && now.UtcDateTime - File.GetLastWriteTimeUtc(claimed) < Lifetime;
-            File.Delete(claimed);
+            File.Move(path, taken, overwrite: true);   // a plain rename; deleting a file that is gone would not fail
+            var isValid = File.ReadAllText(taken) == Describe(taken) && now.UtcDateTime - File.GetLastWriteTimeUtc(taken) < Lifetime;
+            File.Delete(taken);
             DurableFile.FlushName(path);
             return isValid;
         }

@@ -14,7 +14,7 @@ internal static class AnswerHeaders
 
     private const string Never = "no-cache,no-store", Revalidate = "no-cache", Forever = "max-age=31536000, immutable";
 
-    private static readonly Immutable Mark = new();
+    private static readonly Immutable Instance = new();
 
     /// <summary>Must be the first middleware, because the callback that is registered first runs last.</summary>
     public static Task Add(HttpContext context, RequestDelegate next)
@@ -24,7 +24,7 @@ internal static class AnswerHeaders
     }
 
     /// <summary>Declares that the content at the request's URL never changes, not even with an upgrade.</summary>
-    public static void MarkImmutable(HttpContext context) => context.Features.Set(Mark);
+    public static void MarkImmutable(HttpContext context) => context.Features.Set(Instance);
 
     private static Task Write(HttpContext context)
     {

@@ -65,7 +65,7 @@ Benchmark[] benchmarks =
     new("phases", async () =>
     {
         await kernels.MeasureShort<MergeBenchmark>();
-        await kernels.MeasureShort<ClaimBenchmark>();
+        await kernels.MeasureShort<CoherenceBenchmark>();
         await kernels.MeasureShort<KuramotoBenchmark>();
     }, Smoke.Alone),
     new("merge", MergeComparison.Run, Smoke.WithNumPy),

@@ -39,7 +39,7 @@ public sealed class EmulatedTests : IAsyncDisposable
     [Fact]
     public async Task The_golden_vectors_and_the_kernels_hold_on_arm64()
     {
-        string[] classes = ["*VectorTests", "*KernelTests", "*SameBitsTests", "*PhaseClaimTests", "*BatchMergeTests"];
+        string[] classes = ["*VectorTests", "*KernelTests", "*SameBitsTests", "*CoherenceCheckTests", "*BatchMergeTests"];
 
         // Without tiers, the kernels are optimised from their first call on, as those of a node are after a while.
         var lines = await Platform.Qemu.Run(

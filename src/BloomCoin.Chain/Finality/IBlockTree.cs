@@ -41,7 +41,7 @@ internal sealed record TreeBlock(BlockId Id, Hash256 Parent, Hash256 Sealer, uin
 /// <summary>Questions that follow from those of <see cref="IBlockTree"/>.</summary>
 internal static class BlockTreeExtensions
 {
-    /// <summary>Returns whether a block is stored, at the height that it claims.</summary>
+    /// <summary>Returns whether a block is stored, at the height that it states.</summary>
     public static async Task<bool> Has(this IBlockTree tree, BlockId block) => (await tree.Find(block.Hash))?.Id == block;
 
     /// <summary>Returns whether a stored block is <paramref name="ancestor"/> or one of its descendants.</summary>

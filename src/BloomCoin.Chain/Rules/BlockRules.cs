@@ -22,9 +22,9 @@ internal static class BlockRules
     {
         if (block.Transactions.Count == 0)
             return null;
-        var claimed = block.Transactions[0].Inputs[0].Spends.Index;
-        return claimed == (uint)height ? null : RuleViolation.Of(Fault.CoinbaseHeight,
-            $"the coinbase is for height {claimed}, the block is at {height}");
+        var stated = block.Transactions[0].Inputs[0].Spends.Index;
+        return stated == (uint)height ? null : RuleViolation.Of(Fault.CoinbaseHeight,
+            $"the coinbase is for height {stated}, the block is at {height}");
     }
 
     private static RuleViolation? CheckMerkleRoot(Block block)

@@ -37,13 +37,13 @@ internal static class CertificateRules
     private static RuleViolation? CheckRounds(Certificate certificate)
     {
         var rounds = certificate.Rounds;
-        var claimed = (long)certificate.BloomEnd - certificate.BloomStart + 1;
+        var stated = (long)certificate.BloomEnd - certificate.BloomStart + 1;
         if (rounds < Constants.RequiredRounds)
             return RuleViolation.Of(Fault.TooFewRounds, $"the bloom has {rounds} rounds, fewer than {Constants.RequiredRounds}");
-        if (claimed != rounds)
+        if (stated != rounds)
         {
             return RuleViolation.Of(Fault.RoundsMismatch,
-                $"the bloom from {certificate.BloomStart} to {certificate.BloomEnd} has {claimed} rounds, the certificate {rounds}");
+                $"the bloom from {certificate.BloomStart} to {certificate.BloomEnd} has {stated} rounds, the certificate {rounds}");
         }
         if (certificate.RequiredRounds != Constants.RequiredRounds)
         {

@@ -30,10 +30,10 @@ public interface IRuleSet
     /// <summary>Returns whether the chain that ends in <paramref name="tip"/> is better than the one that ends in <paramref name="best"/>.</summary>
     bool IsBetter(ChainTip tip, ChainTip best);
 
-    /// <summary>Returns the most units that a coinbase may claim (rule 6).</summary>
+    /// <summary>Returns the most units that a coinbase may pay (rule 6).</summary>
     /// <param name="height">The height of its block.</param>
     /// <param name="fees">The fees of the block, in units.</param>
-    UInt128 MostClaimed(int height, UInt128 fees) => Rewards.At(height) + fees;
+    UInt128 MaxReward(int height, UInt128 fees) => Rewards.At(height) + fees;
 
     /// <summary>Returns whether the block at a height must not repeat a claim (rule 6).</summary>
     bool HasClaims(int height) => false;

@@ -55,7 +55,7 @@ public sealed class SealedRules(NetworkDefinition network, Hash256 genesisHash) 
     /// <summary>
     /// Returns the reward and the fees. A reward that the definition sets comes with a bound: as much as one output can have (spec/networks 1.6).
     /// </summary>
-    public UInt128 MostClaimed(int height, UInt128 fees) =>
+    public UInt128 MaxReward(int height, UInt128 fees) =>
         Network.RewardAt(height) is { } reward ? UInt128.Min(reward + fees, Constants.MaxAmount) : Rewards.At(height) + fees;
 
     public bool HasClaims(int height) => height >= Network.ClaimsFrom;

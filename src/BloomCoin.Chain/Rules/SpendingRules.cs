@@ -40,7 +40,7 @@ internal static class SpendingRules
 
         if (block.Transactions.Count == 0) return null;
         var coinbase = block.Transactions[0];
-        if ((CheckLockTime(coinbase, height) ?? CheckReward(coinbase, rules.MostClaimed(height, fees))) is { } refused) return refused;
+        if ((CheckLockTime(coinbase, height) ?? CheckReward(coinbase, rules.MaxReward(height, fees))) is { } refused) return refused;
         coins.Apply(coinbase, height);
         if (changed is not null) coins.ApplySigners(block, height);
         return null;

@@ -2,7 +2,7 @@ using BloomCoin.Chain;
 
 namespace BloomCoin.Cli.Watch;
 
-/// <summary>Draws a coherence as a bar from 0 to 1 with marks at 0.8 and z_c, and the labels below it.</summary>
+/// <summary>Draws a coherence as a bar from 0 to 1 with ticks at 0.8 and z_c, and the labels below it.</summary>
 public static class CoherenceBar
 {
     private const string EagerLabel = "0.8", CriticalLabel = "z_c";
@@ -17,7 +17,7 @@ public static class CoherenceBar
         var (reached, line) = ((int)Math.Round(Math.Clamp(r, 0, 1) * width), new FrameLine());
         for (var column = 0; column < width; column++)
         {
-            if (column == eager || column == critical) line.Add($"{glyphs.Mark}", Tone.Strong);
+            if (column == eager || column == critical) line.Add($"{glyphs.Tick}", Tone.Strong);
             else if (column < reached) line.Add($"{glyphs.Full}", Thresholds.ToneOf(r));
             else line.Add($"{glyphs.Empty}", Tone.Faint);
         }
@@ -25,7 +25,7 @@ public static class CoherenceBar
         return line;
     }
 
-    /// <summary>Draws the labels: "0.8" ends and "z_c" begins at its mark.</summary>
+    /// <summary>Draws the labels: "0.8" ends and "z_c" begins at its tick.</summary>
     public static FrameLine Labels(int width)
     {
         var (eager, critical) = (ColumnOf(CoherenceThresholds.Eager, width), ColumnOf(CoherenceThresholds.Critical, width));

@@ -84,8 +84,8 @@ public static class Thresholds
 /// <param name="Levels">Eight characters for increasing heights.</param>
 /// <param name="Full">The filled part of a bar.</param>
 /// <param name="Empty">The empty part of a bar.</param>
-/// <param name="Mark">A threshold on a bar.</param>
-public sealed record Glyphs(bool HasBraille, string Levels, char Full, char Empty, char Mark)
+/// <param name="Tick">A threshold on a bar.</param>
+public sealed record Glyphs(bool HasBraille, string Levels, char Full, char Empty, char Tick)
 {
     public static readonly Glyphs Unicode = new(true, "▁▂▃▄▅▆▇█", '█', '░', '┃');
 

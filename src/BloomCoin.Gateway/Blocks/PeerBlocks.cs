@@ -45,7 +45,7 @@ internal sealed class PeerBlocks : BlockPeer
 
     public override bool IsSending => Session.Connection.FrameAge is not null;
 
-    public override uint ClaimedHeight { get => Session.ClaimedHeight; set => Session.ClaimedHeight = value; }
+    public override uint ReportedHeight { get => Session.ReportedHeight; set => Session.ReportedHeight = value; }
 
     public override PeerClock? Clock => Session.Clock;
 

@@ -99,7 +99,7 @@ internal sealed class SessionHost(
             slot.Establish();
             if (!established.Outbound) admission.Lasting.Remove(established.Account);
             context.Log.Established(
-                established.Key, SessionMetrics.DirectionOf(established.Outbound), established.Peer!.UserAgent, established.ClaimedHeight);
+                established.Key, SessionMetrics.DirectionOf(established.Outbound), established.Peer!.UserAgent, established.ReportedHeight);
             if (established.Outbound) reported = ReportWhileConnected(established);
             sessions.SignalPresence(established);
         }

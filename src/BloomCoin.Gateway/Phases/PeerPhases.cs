@@ -43,7 +43,7 @@ internal sealed class PeerPhases : IGossipPeer
     /// <summary>The coherence r of the phases that the peer last sent or announced; null before the first. Written by the receive loop.</summary>
     public float? LastCoherence => Volatile.Read(ref _lastCoherence) is var bits and not NoCoherence ? BitConverter.Int32BitsToSingle(bits) : null;
 
-    /// <summary>Records the coherence that the peer claims, unless it is outside [0, 1] or NaN. The merge penalises such a PHASE.</summary>
+    /// <summary>Records the coherence that the peer states, unless it is outside [0, 1] or NaN. The merge penalises such a PHASE.</summary>
     public void SetCoherence(float coherence)
     {
         if (coherence is >= 0 and <= 1) Volatile.Write(ref _lastCoherence, BitConverter.SingleToInt32Bits(coherence));

@@ -108,7 +108,7 @@ internal sealed class SessionRegistry
     /// </summary>
     public void SignalPresence(PeerSession session)
     {
-        if (Count <= GatewayPeers.Limit || session.Rank.IsChosen() || session.ClaimedHeight > session.Context.Tip.Height) SignalChange();
+        if (Count <= GatewayPeers.Limit || session.Rank.IsChosen() || session.ReportedHeight > session.Context.Tip.Height) SignalChange();
     }
 
     /// <summary>Ends the current <see cref="WaitForChange"/>: peers came or went, or one of them announced a block.</summary>

@@ -28,7 +28,7 @@ internal sealed class PhaseMergeGrain(SiloPhases phases) : Grain, IPhaseMergeGra
     public Task<PhaseRound> Describe(int height) => Task.FromResult(phases.Describe(height));
 
     /// <summary>
-    /// Copies the contributions whose claimed coherence is correct to a new blob, because the caller reuses its blob after this call.
+    /// Copies the contributions whose stated coherence is correct to a new blob, because the caller reuses its blob after this call.
     /// </summary>
     private static PhaseBatch Verify(PhaseBatch batch, bool[] isValid)
     {
@@ -37,7 +37,7 @@ internal sealed class PhaseMergeGrain(SiloPhases phases) : Grain, IPhaseMergeGra
         for (var i = 0; i < batch.Count; i++)
         {
             var contribution = batch[i];
-            isValid[i] = PhaseClaim.IsValid(contribution.Phases, contribution.Coherence);
+            isValid[i] = CoherenceCheck.IsValid(contribution.Phases, contribution.Coherence);
             if (!isValid[i]) continue;
             contribution.Bytes.CopyTo(blob.AsSpan(count * PhaseContribution.Size));
             count++;

@@ -30,8 +30,8 @@ internal sealed partial class ColumnAmbiguity(PayeeColumns columns, AmountColumn
         var filled = rows.FindAll(row => row[column].Length > 0);
         if (filled.Count == 0) return null;
         var name = columns.WordsOf(column);
-        return SayMarked(filled.Find(row => IsProof(row, column, name)), column) ?? FindAddresses(column, name, filled)
-            ?? FindMark(column, name, filled) ?? FindAmounts(column, name, filled) ?? FindCurrency(column, name, filled)
+        return SayExcluded(filled.Find(row => IsProof(row, column, name)), column) ?? FindAddresses(column, name, filled)
+            ?? FindExclusion(column, name, filled) ?? FindAmounts(column, name, filled) ?? FindCurrency(column, name, filled)
             ?? FindUnit(column);
     }
 
@@ -61,20 +61,20 @@ internal sealed partial class ColumnAmbiguity(PayeeColumns columns, AmountColumn
     }
 
     /// <remarks>Entries such as "yes" or a date mean nothing by themselves, so the name of their column decides.</remarks>
-    private string? FindMark(int column, string name, List<TableRow> filled)
+    private string? FindExclusion(int column, string name, List<TableRow> filled)
     {
         var hasStates = StatusName().IsMatch(name)
             || (columns.Names is not null && filled.TrueForAll(row => PaymentStates.IsAny(row[column])));
-        var marked = PaidName().IsMatch(name) ? filled.Find(row => !No().IsMatch(row[column]) && !PaymentStates.IsOpen(row[column]))
+        var excluded = PaidName().IsMatch(name) ? filled.Find(row => !No().IsMatch(row[column]) && !PaymentStates.IsOpen(row[column]))
             : PayableName().IsMatch(name) ? rows.Find(row => !IsPayable(row[column]) && !IsSameAmount(row, column))
             : filled.Find(row => hasStates ? !IsPayable(row[column]) : PaymentStates.IsClosed(row[column]));
-        return SayMarked(marked, column);
+        return SayExcluded(excluded, column);
 
         static bool IsPayable(string cell) => Yes().IsMatch(cell) || PaymentStates.IsOpen(cell);
     }
 
-    private string? SayMarked(TableRow? marked, int column) => Say(
-        marked,
+    private string? SayExcluded(TableRow? excluded, int column) => Say(
+        excluded,
         row => $"\"{TableRow.Excerpt(row[column])}\" in {columns.Describe(column)} can mean that the row is not to be paid: "
             + "delete such rows, or ignore the column to pay all rows");
 

@@ -143,7 +143,7 @@ internal sealed partial class PayeeTableReader
         return $"its currency is {TableRow.Excerpt(currency)}, but the coins are {_symbol}";
     }
 
-    /// <summary>Returns whether a row may be switched off. A column of names or references would accept the mark as text.</summary>
+    /// <summary>Returns whether a row may be switched off. A column of names or references would accept the sign as text.</summary>
     private bool MayBeComment(TableCell first) => first is { IsQuoted: false, Text: not "" } && !PlainStart().IsMatch(first.Text)
         && !(_hasSignedNumbers && SignedNumber().IsMatch(first.Text));
 
@@ -181,7 +181,7 @@ internal sealed partial class PayeeTableReader
             : fault;
     }
 
-    /// <summary>Matches how names, numbers and notes begin. Any other sign may be the mark of a comment, and so is REM.</summary>
+    /// <summary>Matches how names, numbers and notes begin. Any other sign may begin a comment, and so may REM.</summary>
     [GeneratedRegex(
         @"^(?!@?(REM|rem)(\s|$))([^\p{P}\p{Sm}\p{Sk}]|[\p{Ps}\p{Pi}@+=._?¿¡]|""\w|\p{Pd}([0-9]|$))",
         RegexOptions.ExplicitCapture, Timeout.Infinite)]

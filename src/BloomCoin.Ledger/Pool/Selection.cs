@@ -24,7 +24,7 @@ internal sealed class Selection(IReadOnlyCollection<PooledTransaction> bestFirst
     private const int Selected = -1, Excluded = -2;
 
     /// <summary>For each visited entry <see cref="Selected"/>, <see cref="Excluded"/>, or the number of the last search that visited it.</summary>
-    private readonly Dictionary<PooledTransaction, int> _marks = [];
+    private readonly Dictionary<PooledTransaction, int> _states = [];
 
     /// <summary>The path of the depth-first search: from the package's entry to the ancestor that is being visited.</summary>
     private readonly Stack<Visit> _path = [];
@@ -48,10 +48,10 @@ internal sealed class Selection(IReadOnlyCollection<PooledTransaction> bestFirst
         foreach (var best in bestFirst)
         {
             if (maxBytes < ShortestListed) yield break;
-            if (_marks.GetValueOrDefault(best) < 0) continue;
+            if (_states.GetValueOrDefault(best) < 0) continue;
             foreach (var one in FindPackage(best, maxBytes))
             {
-                _marks[one] = Selected;
+                _states[one] = Selected;
                 maxBytes -= SpaceOf(one);
                 yield return one;
             }
@@ -72,9 +72,9 @@ internal sealed class Selection(IReadOnlyCollection<PooledTransaction> bestFirst
             Steps++;
             if (visit.NextParent is { } parent)
             {
-                var mark = _marks.GetValueOrDefault(parent);
-                if (mark == Excluded) return GiveUp(package, long.MaxValue, Steps - started);
-                if (mark != Selected && mark != _search) Enter(parent, length);
+                var state = _states.GetValueOrDefault(parent);
+                if (state == Excluded) return GiveUp(package, long.MaxValue, Steps - started);
+                if (state != Selected && state != _search) Enter(parent, length);
                 continue;
             }
 
@@ -88,7 +88,7 @@ internal sealed class Selection(IReadOnlyCollection<PooledTransaction> bestFirst
 
     private void Enter(PooledTransaction entry, long before)
     {
-        _marks[entry] = _search;
+        _states[entry] = _search;
         _path.Push(new Visit(entry, before));
     }
 
@@ -103,7 +103,7 @@ internal sealed class Selection(IReadOnlyCollection<PooledTransaction> bestFirst
     {
         _wasted += steps;
         var selectsPart = _wasted > MaxWasted;
-        foreach (var visit in _path.Where(visit => selectsPart || visit.Before < excess)) _marks[visit.Entry] = Excluded;
+        foreach (var visit in _path.Where(visit => selectsPart || visit.Before < excess)) _states[visit.Entry] = Excluded;
         _path.Clear();
         return selectsPart ? package : [];
     }

@@ -121,7 +121,7 @@ public sealed class RestoreCheck
                 Commits = state.Commits,
                 Amendments = amendments,
                 Proposals = await votes.ProveProposals(time.GetUtcNow(), cancellation),
-                ClearsMark = parameters.Definition is null || parameters == ChainParameters.Devnet,
+                ClearsFlag = parameters.Definition is null || parameters == ChainParameters.Devnet,
             };
             if (await storage.Audit.BeginAudit(proved, cancellation)) return true;
         }

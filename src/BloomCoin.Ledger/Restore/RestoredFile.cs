@@ -29,7 +29,7 @@ internal static class RestoredFile
     private const string Unguarded =
         "PRAGMA foreign_keys = OFF; PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; PRAGMA cache_size = -64000";
 
-    /// <summary>Keeps <see cref="RestoreMark.IsForeign"/> true until the check has begun.</summary>
+    /// <summary>Keeps <see cref="RestoreFlag.IsForeign"/> true until the check has begun.</summary>
     private const string KeepForeign = "CREATE TABLE restore_check (id integer PRIMARY KEY); INSERT INTO restore_check VALUES (1)";
 
     /// <summary>Replaces the files of a folder if its chain is restored. No connection to them may be open.</summary>
@@ -41,8 +41,8 @@ internal static class RestoredFile
         await using (var found = SqliteDataSource.OpenAlone(chain))
         {
             var db = new StoreSession(found, cancellation);
-            if (!await RestoreMark.IsForeign(db, SqlDialect.Sqlite)) return;
-            isMarked = await RestoreMark.IsSet(db, SqlDialect.Sqlite);
+            if (!await RestoreFlag.IsForeign(db, SqlDialect.Sqlite)) return;
+            isMarked = await RestoreFlag.IsSet(db, SqlDialect.Sqlite);
         }
 
         // Orleans' file has only the records of peers and the incidents of the last day, and the node makes it anew.

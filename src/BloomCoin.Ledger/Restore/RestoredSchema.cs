@@ -90,7 +90,7 @@ internal static class RestoredSchema
             AND NOT EXISTS (SELECT FROM pg_depend WHERE objid = id AND deptype = 'e')
         """;
 
-    /// <summary>Deletes the silos that were there before the mark. Those that have started since are this node's own.</summary>
+    /// <summary>Deletes the silos that were there before the restore. Those that have started since are this node's own.</summary>
     private const string ClearOrleans = """
         DELETE FROM OrleansMembershipTable WHERE age(xmin) >= (SELECT min(age(xmin)) FROM restored);
         DELETE FROM OrleansMembershipVersionTable WHERE age(xmin) >= (SELECT min(age(xmin)) FROM restored)
@@ -126,7 +126,7 @@ internal static class RestoredSchema
     {
         await using var connection = await source.OpenConnectionAsync(cancellation);
         var db = new StoreSession(connection, cancellation) { IsUnhurried = true };
-        if (!await RestoreMark.IsForeign(db, Dialect)) return;
+        if (!await RestoreFlag.IsForeign(db, Dialect)) return;
 
         await using var transaction = await connection.BeginTransactionAsync(cancellation);
         var (schema, own, attached, (dropped, refused), copy) = await Compare(db);

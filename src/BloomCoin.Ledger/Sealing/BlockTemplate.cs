@@ -83,9 +83,9 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
         oscillators.CopyPhases(phases);
         for (var i = 0; i < phases.Length; i++) rounded[i] = (float)phases[i];
 
-        var claimed = (ulong)UInt128.Min(Rules.MostClaimed(Height, payments?.Fees ?? 0), Constants.MaxAmount);   // one output cannot have more
-        if (end?.IsStopped == true) claimed = 0;
-        var coinbase = Transaction.CreateCoinbase(Height, claimed, Key.Address, version: Rules.CoinbaseVersion);
+        var reward = (ulong)UInt128.Min(Rules.MaxReward(Height, payments?.Fees ?? 0), Constants.MaxAmount);   // one output cannot have more
+        if (end?.IsStopped == true) reward = 0;
+        var coinbase = Transaction.CreateCoinbase(Height, reward, Key.Address, version: Rules.CoinbaseVersion);
         if (end?.Approved is { } approved)
         {
             coinbase = Transaction.Create([.. coinbase.Inputs], [.. coinbase.Outputs, .. approved.ToOutputs()], version: coinbase.Version);

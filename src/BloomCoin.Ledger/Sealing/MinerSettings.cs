@@ -16,7 +16,7 @@ public sealed record MinerSettings(PrivateKey? Key, KuramotoProfile Profile, dou
     /// <summary>
     /// Returns whether the only founder may begin the chain on an empty store, and uses that permission up. Null if it needs none.
     /// </summary>
-    public Func<bool>? ClaimFirstStart { get; init; }
+    public Func<bool>? ConsumeFirstStart { get; init; }
 
     /// <summary>Whether this process has made the key, so that the sealer need not wait for nodes that have votes of it.</summary>
     public bool IsKeyUnused { get; init; }

@@ -51,7 +51,7 @@ internal sealed class PhaseContributions(TimeProvider time)
     /// <summary>The grain keys of this node's miners that contribute.</summary>
     public IEnumerable<string> Miners => _entries.Take(Count).Select(entry => entry.Miner).OfType<string>();
 
-    /// <summary>Adds a contribution whose claimed coherence was verified. Replaces an older one of the same peer.</summary>
+    /// <summary>Adds a contribution whose stated coherence was verified. Replaces an older one of the same peer.</summary>
     /// <param name="contribution">The contribution.</param>
     /// <param name="miner">The grain key of the miner of this node that made it; null for a peer's.</param>
     public void Put(in PhaseContribution contribution, string? miner = null)

@@ -7,7 +7,7 @@ using static BloomCoin.Ledger.Storage.StoredRows;
 
 namespace BloomCoin.Ledger.Storage;
 
-// The check of a restored chain. Like the mark of a restore, its table is in no script: a backup must not bring one of its own.
+// The check of a restored chain. Like the flag of a restore, its table is in no script: a backup must not bring one of its own.
 internal abstract partial class ChainStore : IAuditStore
 {
     private const string CreateAudit = """
@@ -47,7 +47,7 @@ internal abstract partial class ChainStore : IAuditStore
 
     protected abstract RestoredRows RestoredRows { get; }
 
-    public Task<bool> IsForeign(CancellationToken cancellation) => Read(db => RestoreMark.IsForeign(db, Dialect), cancellation);
+    public Task<bool> IsForeign(CancellationToken cancellation) => Read(db => RestoreFlag.IsForeign(db, Dialect), cancellation);
 
     public Task<string?> FindShapeFault(CancellationToken cancellation) => ReadSnapshot(
         async db => await (await Unhurried(db)).First(RestoredRows.FindShapeFault, row => row.GetString(0)), cancellation);
@@ -55,7 +55,7 @@ internal abstract partial class ChainStore : IAuditStore
     public Task<bool> BeginAudit(AuditStart proved, CancellationToken cancellation) => WriteBlocks(async hurried =>
     {
         var db = await Unhurried(hurried);
-        if ((await db.First(SelectFence, FenceOf))!.Revision != proved.Revision || !await RestoreMark.IsForeign(db, Dialect)) return false;
+        if ((await db.First(SelectFence, FenceOf))!.Revision != proved.Revision || !await RestoreFlag.IsForeign(db, Dialect)) return false;
         await db.Execute("UPDATE tip SET final_height = @final", ("@final", proved.FinalHeight));
         foreach (var statement in RestoredRows.Statements) await db.Execute(statement);
 
@@ -70,7 +70,7 @@ internal abstract partial class ChainStore : IAuditStore
 
         await db.Execute(CreateAudit);
         await db.Execute(InsertAudit, ("@hash", AuditProgress.None.Hash.ToArray()), ("@unjudged", proved.Unjudged.ToArray()));
-        if (proved.ClearsMark) await db.Execute("DELETE FROM restored");
+        if (proved.ClearsFlag) await db.Execute("DELETE FROM restored");
         return true;
     }, cancellation);
 

@@ -7,7 +7,7 @@ namespace BloomCoin.Ledger.Storage;
 /// <summary>The progress of the check of a restored chain, and the rows that only this check doubts.</summary>
 internal interface IAuditStore
 {
-    /// <inheritdoc cref="Restore.RestoreMark.IsForeign"/>
+    /// <inheritdoc cref="Restore.RestoreFlag.IsForeign"/>
     Task<bool> IsForeign(CancellationToken cancellation);
 
     /// <summary>Describes rows that cannot belong to one chain, such as a header that is its own parent; null if none.</summary>
@@ -61,7 +61,7 @@ internal sealed record AuditStart(long Revision, string? State, int FinalHeight,
     public IReadOnlyList<Proposal> Proposals { get; init; } = [];
 
     /// <summary>Whether to clear <see cref="StoredFinality.IsRestored"/>, because no step of finality ever will.</summary>
-    public bool ClearsMark { get; init; }
+    public bool ClearsFlag { get; init; }
 }
 
 /// <summary>How far a restored chain is checked.</summary>

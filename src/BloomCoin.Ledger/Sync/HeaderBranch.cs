@@ -170,8 +170,8 @@ internal sealed class HeaderBranch(
         _unseen = source.Announced is { } announced && await store.FindHeader(announced) is null ? announced : null;
         _announcedIsNews = Wanted is not null || _unseen is not null;
         var announcedIsStored = source.Announced is not null && !_announcedIsNews;
-        if (source.ClaimedHeight <= _tip.Height && announcedIsStored) return HeaderStep.Done("the peer has nothing new");
-        _start = (int)Math.Clamp(source.ClaimedHeight, 1, (uint)_tip.Height + 1);
+        if (source.ReportedHeight <= _tip.Height && announcedIsStored) return HeaderStep.Done("the peer has nothing new");
+        _start = (int)Math.Clamp(source.ReportedHeight, 1, (uint)_tip.Height + 1);
         return null;
     }
 
@@ -233,9 +233,9 @@ internal sealed class HeaderBranch(
             else (_fork, Hashes) = (window.Height, new HashQueue(window.Height + 1));
         }
 
-        // An answer with fewer headers than requested ends the peer's best chain (spec/wire-protocol 5), whatever height it claims.
+        // An answer with fewer headers than requested ends the peer's best chain (spec/wire-protocol 5), whatever height it reports.
         if (headers.Count < IChainSegmentGrain.Heights)
-            _end ??= window.Height >= source.ClaimedHeight ? HeaderStep.Done("the peer has no more") : HeaderStep.Short;
+            _end ??= window.Height >= source.ReportedHeight ? HeaderStep.Done("the peer has no more") : HeaderStep.Short;
         return _mustVouch && Hashes.Count > 0 ? HeaderStep.More : await Conclude();
     }
 
@@ -351,7 +351,7 @@ internal sealed class HeaderBranch(
     /// <summary>Judges an answer that does not match an earlier one: a reorganisation near the peer's tip, a fault further below.</summary>
     private HeaderStep Contradicted(int height)
     {
-        var shown = Math.Max(source.ClaimedHeight, (uint)Height);
+        var shown = Math.Max(source.ReportedHeight, (uint)Height);
         return shown - (long)height < DeepestHonestChange
             ? HeaderStep.Pause($"its chain changed at height {height}", TimeSpan.FromSeconds(1))
             : HeaderStep.Fault($"its header {height} contradicts what it showed before, up to {shown}");

@@ -68,7 +68,7 @@ internal sealed class SealerFetch(IChainLink chain, IChainStore store, ChainPara
             sealer.Tried.RemoveWhere(tried => !Array.Exists(sealer.Connections, one => one.Peer.Announced == tried));
             sealer.Tried.Add(block);
             await Task.Delay(HeadStart, time);
-            if (peer.ClaimedHeight <= (await chain.GetTip()).Height + MaxDepth) await Fetch(connection.Remote, block);
+            if (peer.ReportedHeight <= (await chain.GetTip()).Height + MaxDepth) await Fetch(connection.Remote, block);
         }
 
         bool IsNews(SyncCandidate connection) => connection.Peer.Announced is { } block && !sealer.Tried.Contains(block);

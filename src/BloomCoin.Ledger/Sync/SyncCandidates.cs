@@ -99,7 +99,7 @@ internal sealed class SyncCandidates(Func<string, IPeerLink> peers, TimeProvider
     /// <summary>Returns the peer to ask for headers next; null if no peer may have more than we do.</summary>
     /// <remarks>
     /// Prefers trusted peers (spec/networks 2.8), then those without failures, with news, with the most proven work, with the longest connection, and
-    /// with the highest claim. So neither a new peer with a high claim nor one that keeps reconnecting comes before a peer that has delivered.
+    /// that reports most. So neither a new peer with a great height nor one that keeps reconnecting comes before a peer that has delivered.
     /// </remarks>
     /// <param name="height">The height of our tip.</param>
     /// <param name="busy">The peers with a request in flight, which are skipped.</param>
@@ -113,7 +113,7 @@ internal sealed class SyncCandidates(Func<string, IPeerLink> peers, TimeProvider
             .ThenByDescending(candidate => candidate.HasNews(height))
             .ThenByDescending(candidate => candidate.Proven)
             .ThenBy(candidate => candidate.Arrival)
-            .ThenByDescending(candidate => candidate.Peer.ClaimedHeight)
+            .ThenByDescending(candidate => candidate.Peer.ReportedHeight)
             .FirstOrDefault();
 
         long OverdueSince(SyncCandidate candidate) =>
@@ -222,7 +222,7 @@ internal sealed class SyncCandidate(SyncPeer peer, RemotePeer remote, long arriv
     public bool MayBeAsked =>
         _attempt is not { } attempt
         || time.GetElapsedTime(attempt.At) >= attempt.Retry
-        || (!attempt.IsPause && (Peer.ClaimedHeight > attempt.Claim || Peer.Announced != attempt.Announced));
+        || (!attempt.IsPause && (Peer.ReportedHeight > attempt.Reported || Peer.Announced != attempt.Announced));
 
     /// <summary>Takes over a newer report of its gateway.</summary>
     public void Update(SyncPeer peer)
@@ -238,8 +238,8 @@ internal sealed class SyncCandidate(SyncPeer peer, RemotePeer remote, long arriv
     /// </remarks>
     public bool IsWorthAsking(int height) => HasNews(height) || !_isExamined || height <= _awaitedUpTo;
 
-    /// <summary>Returns whether it claims more than our height, or has announced a block since its headers were last examined.</summary>
-    public bool HasNews(int height) => Peer.ClaimedHeight > height || (Peer.Announced is { } announced && announced != _examined);
+    /// <summary>Returns whether it reports more than our height, or has announced a block since its headers were last examined.</summary>
+    public bool HasNews(int height) => Peer.ReportedHeight > height || (Peer.Announced is { } announced && announced != _examined);
 
     /// <summary>Records the end of an examination of its headers. It is asked again when it has news, or after the step's retry time.</summary>
     /// <param name="asked">The peer as reported when the examination began.</param>
@@ -249,12 +249,12 @@ internal sealed class SyncCandidate(SyncPeer peer, RemotePeer remote, long arriv
     {
         WasTried = true;
         if (_isRedefined) return;
-        _attempt = new Attempt(asked.ClaimedHeight, asked.Announced, time.GetTimestamp(), step.Retry, step.Kind == HeaderStepKind.Pause);
+        _attempt = new Attempt(asked.ReportedHeight, asked.Announced, time.GetTimestamp(), step.Retry, step.Kind == HeaderStepKind.Pause);
         if (step.Kind != HeaderStepKind.Done) return;
         if (missedAt is null || asked.Announced != _examined) _awaitedUpTo = null;
         (_examined, _isExamined, WasExamined) = (asked.Announced, true, true);
         if (missedAt is not { } height) return;
-        _awaitedUpTo ??= Math.Max(asked.ClaimedHeight, height + 1L);
+        _awaitedUpTo ??= Math.Max(asked.ReportedHeight, height + 1L);
         _attempt = _attempt with { Retry = HeaderSource.RetryAfter };
     }
 
@@ -279,7 +279,7 @@ internal sealed class SyncCandidate(SyncPeer peer, RemotePeer remote, long arriv
 
     public void Avoid() => _avoidedSince = time.GetTimestamp();
 
-    private static int HeightOf(SyncPeer peer) => (int)Math.Min(peer.ClaimedHeight, int.MaxValue);
+    private static int HeightOf(SyncPeer peer) => (int)Math.Min(peer.ReportedHeight, int.MaxValue);
 
-    private sealed record Attempt(uint Claim, Hash256? Announced, long At, TimeSpan Retry, bool IsPause);
+    private sealed record Attempt(uint Reported, Hash256? Announced, long At, TimeSpan Retry, bool IsPause);
 }

@@ -13,8 +13,8 @@ namespace BloomCoin.Ledger.Votes;
 /// <param name="key">The sealer's key; null if the node has none.</param>
 /// <param name="voter">The rules of finality, with the stored state.</param>
 /// <param name="time">The clock.</param>
-/// <param name="claimFirstStart">See <see cref="Sealing.MinerSettings.ClaimFirstStart"/>.</param>
-internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider time, Func<bool> claimFirstStart)
+/// <param name="consumeFirstStart">See <see cref="Sealing.MinerSettings.ConsumeFirstStart"/>.</param>
+internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider time, Func<bool> consumeFirstStart)
 {
     /// <summary>The time between two records of <see cref="FinalityState.RanAt"/>.</summary>
     private static readonly TimeSpan HeartbeatPeriod = TimeSpan.FromSeconds(10);
@@ -29,7 +29,7 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
     private WaitCause? _doubt;
     private bool _hasStarted, _hasTriedNodes, _hasSeenOwnBlock, _isResumed, _isPermitted;
 
-    /// <summary>What the first step has claimed, for its repetitions; null before it.</summary>
+    /// <summary>What the first step has found, for its repetitions; null before it.</summary>
     private bool? _isFirstStart;
 
     /// <summary>The result of the last stored step. May be read on any thread.</summary>
@@ -37,7 +37,7 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
 
     public NodeRecorder Nodes { get; } = new(key, time);
 
-    /// <summary>Whether the next step records a restore, and so must clear the store's mark.</summary>
+    /// <summary>Whether the next step records a restore, and so must clear the store's flag.</summary>
     public bool NotesRestore => _doubt == WaitCause.Restored;
 
     private LostNodes? Lost => _declared ?? voter.State.Lost;
@@ -48,7 +48,7 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
         MayLackBlocks = key is not null && (stored.IsRestored || voter.State is { Wait: not null } or { KnownNodes.Count: > 0 }),
     };
 
-    /// <summary>Lets the next step begin a wait. A restore replaces any other cause, because its mark must be cleared.</summary>
+    /// <summary>Lets the next step begin a wait. A restore replaces any other cause, because its flag must be cleared.</summary>
     public void Suspect(WaitCause cause) => _doubt = cause == WaitCause.Restored ? cause : _doubt ?? cause;
 
     /// <summary>Notes a block of the own key that came from another node.</summary>
@@ -110,7 +110,7 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
         }
 
         // Any start uses the permission up, because a founder whose store has the chain must not keep it for an empty one.
-        if (IsFounder(network) && ((!_hasStarted && (_isFirstStart ??= claimFirstStart())) || _isPermitted) && tree.Tip.Height == 0)
+        if (IsFounder(network) && ((!_hasStarted && (_isFirstStart ??= consumeFirstStart())) || _isPermitted) && tree.Tip.Height == 0)
             memory = memory.PermitFirstStart();
         if (_doubt is { } cause && state.Key is not null) memory = memory.Suspect(cause, isKeyNew, now);
         if (_hasSeenOwnBlock) memory = memory.SeeOwnSignature(now);

@@ -93,8 +93,9 @@ internal sealed record MiningPlan(int Miners, MinerSettings Settings)
     public MiningPlan GuardFirstStart(NodeOptions node, MiningOptions mining, Hash256 genesis)
     {
         var folder = Environment.GetEnvironmentVariable(FirstStartFile.FolderVariable);
-        return this with { Settings = Settings with { ClaimFirstStart = Claim } };
+        return this with { Settings = Settings with { ConsumeFirstStart = Consume } };
 
-        bool Claim() => FirstStartFile.TryConsume(node.Network, folder, genesis, TimeProvider.System.GetUtcNow()) || !mining.GuardEmptyStore;
+        bool Consume() =>
+            FirstStartFile.TryConsume(node.Network, folder, genesis, TimeProvider.System.GetUtcNow()) || !mining.GuardEmptyStore;
     }
 }

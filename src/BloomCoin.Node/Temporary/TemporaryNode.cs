@@ -146,7 +146,7 @@ internal sealed class TemporaryNode : IDisposable
                 return await NodeHost.Start([.. defaults, .. settings], services => services
                     .Configure<ConsoleLoggerOptions>(console => console.LogToStandardErrorThreshold = LogLevel.Trace)
                     .AddSingleton(provider =>
-                        provider.GetRequiredService<MiningPlan>().Settings with { IsKeyUnused = true, ClaimFirstStart = null })
+                        provider.GetRequiredService<MiningPlan>().Settings with { IsKeyUnused = true, ConsumeFirstStart = null })
                     .AddSingleton<TimeProvider>(provider => new BlockClock(provider.GetRequiredService<LocalChain>(), BlockTime)));
             }
             catch (StartupException exception) when (attempt < PortAttempts && exception.Lines.Any(IsAboutTakenPort))

@@ -174,12 +174,12 @@ public sealed class AddressTable
     /// <summary>
     /// Corrects an announced "last seen": replaces impossible times and subtracts 2 h if the node was announced by another one.
     /// </summary>
-    private long CorrectLastSeen(uint claimed, bool isAboutItself)
+    private long CorrectLastSeen(uint stated, bool isAboutItself)
     {
         var now = Now;
-        var seen = claimed <= OldestPlausible || claimed > now + (long)KnownAddress.Ahead.TotalSeconds
+        var seen = stated <= OldestPlausible || stated > now + (long)KnownAddress.Ahead.TotalSeconds
             ? now - (long)Implausible.TotalSeconds
-            : claimed;
+            : stated;
         return isAboutItself ? seen : seen - (long)Penalty.TotalSeconds;
     }
 

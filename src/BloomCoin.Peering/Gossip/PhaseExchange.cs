@@ -77,7 +77,7 @@ public sealed class PhaseExchange(SendLimits limits, TimeProvider time)
     /// <param name="at">The current timestamp. The caller reads the clock once for a whole batch.</param>
     public void Received(uint height, ulong digest, long at)
     {
-        lock (_lock) At(height).Received = new Mark(digest, at);
+        lock (_lock) At(height).Received = new Stamp(digest, at);
     }
 
     /// <summary>Returns whether the peer may not have a merge yet. A merge that contains only phases that the peer has sent is not sent back.</summary>
@@ -92,7 +92,7 @@ public sealed class PhaseExchange(SendLimits limits, TimeProvider time)
         lock (_lock)
         {
             var state = At(merge.Height);
-            state.Sent = new Mark(merge.Digest, time.GetTimestamp());
+            state.Sent = new Stamp(merge.Digest, time.GetTimestamp());
             Expect(ref state.Acknowledgements);
         }
     }
@@ -109,7 +109,7 @@ public sealed class PhaseExchange(SendLimits limits, TimeProvider time)
         {
             HeldMerge[] news = [.. held.Where(IsNews)];
             if (news.Length == 0 || !limits.TryTake(MessageType.Coherence)) return [];
-            foreach (var merge in news) At(merge.Height).Announced = new Mark(merge.Digest, time.GetTimestamp());
+            foreach (var merge in news) At(merge.Height).Announced = new Stamp(merge.Digest, time.GetTimestamp());
             return news;
         }
     }
@@ -154,7 +154,7 @@ public sealed class PhaseExchange(SendLimits limits, TimeProvider time)
     private sealed class HeightState
     {
         /// <summary>The last merge received from the peer, sent to it and announced to it.</summary>
-        public Mark? Received, Sent, Announced;
+        public Stamp? Received, Sent, Announced;
 
         /// <summary>When phases were last requested from the peer, and the coherence that it had announced.</summary>
         public long? Requested;
@@ -164,7 +164,7 @@ public sealed class PhaseExchange(SendLimits limits, TimeProvider time)
         public Expected Phases, Acknowledgements;
     }
 
-    private readonly record struct Mark(ulong Digest, long At);
+    private readonly record struct Stamp(ulong Digest, long At);
 
     private readonly record struct Expected(int Count, long Since);
 }

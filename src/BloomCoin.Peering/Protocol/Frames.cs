@@ -31,7 +31,7 @@ public readonly ref struct Frame
 /// <summary>The 17-byte header before every payload, not validated yet.</summary>
 /// <remarks>spec/wire-protocol 1, all big-endian: 0 magic (4); 4 type (1); 5 payload length (4); 9 checksum (8); 17 the payload.</remarks>
 /// <param name="Type">The message type; this version may not know it.</param>
-/// <param name="PayloadLength">The announced payload length. Untrusted: a peer can claim 4 GiB.</param>
+/// <param name="PayloadLength">The announced payload length. Untrusted: a peer can state 4 GiB.</param>
 /// <param name="Checksum">See <see cref="FrameChecksum"/>.</param>
 public readonly record struct FrameHeader(MessageType Type, uint PayloadLength, ulong Checksum)
 {

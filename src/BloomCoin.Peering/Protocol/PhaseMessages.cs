@@ -37,7 +37,7 @@ public readonly ref struct PhaseMessage : IMessage<PhaseMessage>
     /// <summary>The height of the block being mined, tip + 1.</summary>
     public uint Height { get; }
 
-    /// <summary>The order parameter that the sender claims. Not validated: may be NaN.</summary>
+    /// <summary>The order parameter that the sender states. Not validated: may be NaN.</summary>
     public float Coherence { get; }
 
     /// <summary>The encoded phases, in the form in which they are batched and merged.</summary>

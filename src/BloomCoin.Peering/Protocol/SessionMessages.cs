@@ -57,7 +57,7 @@ public readonly ref struct VersionMessage : IMessage<VersionMessage>
     /// <summary>The sender's software, as UTF-8 of at most 255 bytes. Untrusted: display <see cref="PrintableUserAgent"/> instead.</summary>
     public required ReadOnlySpan<byte> UserAgent { get; init; }
 
-    /// <summary>The height of the sender's best chain, as it claims.</summary>
+    /// <summary>The height of the sender's best chain, as it reports.</summary>
     public required uint StartHeight { get; init; }
 
     /// <summary>The hash of the first block of the sender's network, with 32 bytes (spec/networks 1.3); empty if the sender does not name its network.</summary>

@@ -70,8 +70,8 @@ public abstract class TransactionPeer(SendLimits limits, TimeProvider time) : IL
     /// <summary>Whether the peer answers a request for its inventory.</summary>
     public virtual bool HasMempool => false;
 
-    /// <inheritdoc cref="Relay.Blocks.BlockPeer.ClaimedHeight"/>
-    public virtual uint ClaimedHeight => 0;
+    /// <inheritdoc cref="Relay.Blocks.BlockPeer.ReportedHeight"/>
+    public virtual uint ReportedHeight => 0;
 
     /// <summary>True once the peer's inventory was requested, which happens once in a connection.</summary>
     internal bool IsAsked { get; private set; }

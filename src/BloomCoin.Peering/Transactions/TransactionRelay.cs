@@ -13,7 +13,7 @@ namespace BloomCoin.Peering.Transactions;
 public sealed class TransactionRelay
 {
     /// <summary>
-    /// The blocks behind a peer's claimed height from which on its transactions are not requested: inputs may be unknown.
+    /// The blocks behind a peer's reported height from which on its transactions are not requested: inputs may be unknown.
     /// </summary>
     public const int FarBehind = 100;
 
@@ -156,7 +156,7 @@ public sealed class TransactionRelay
     /// <summary>A peer that is ahead may have lost the transaction to a block that this node lacks.</summary>
     private void CountUndelivered(TransactionPeer peer)
     {
-        if (peer.Party.Key is { } key && peer.ClaimedHeight <= _context.Tip.Height) Undelivered.Count(key);
+        if (peer.Party.Key is { } key && peer.ReportedHeight <= _context.Tip.Height) Undelivered.Count(key);
     }
 
     /// <summary>Returns those of some txids that the mempool does not have; null if it cannot be reached.</summary>
@@ -182,5 +182,5 @@ public sealed class TransactionRelay
         }
     }
 
-    private bool IsFarBehind(TransactionPeer peer) => peer.ClaimedHeight > _context.Tip.Height + _context.Network.Heights(FarBehind);
+    private bool IsFarBehind(TransactionPeer peer) => peer.ReportedHeight > _context.Tip.Height + _context.Network.Heights(FarBehind);
 }

@@ -14,21 +14,22 @@ public static class Entrance
     internal const Right HighestRight = Right.Pay;
 
     /// <summary>Marks the connections of the entrance, and the routes that it serves.</summary>
-    private static readonly Marker Mark = new();
+    private static readonly Tag OfEntrance = new();
 
     /// <summary>Opens the entrance. Only a proxy may reach the address, because the entrance believes its X-Forwarded-For.</summary>
     public static void ListenAsEntrance(this KestrelServerOptions kestrel, IPEndPoint address) => kestrel.Listen(address, listener =>
         listener.Use(next => connection =>
         {
-            connection.Features.Set(Mark);
+            connection.Features.Set(OfEntrance);
             return next(connection);
         }));
 
     /// <summary>Returns whether a request has come through the entrance.</summary>
-    internal static bool Admitted(HttpContext context) => context.Features.Get<Marker>() is not null;
+    internal static bool Admitted(HttpContext context) => context.Features.Get<Tag>() is not null;
 
     /// <summary>Lets the entrance serve a route or a group, except for the routes that need a higher right than a customer has.</summary>
-    internal static TRoute ForCustomers<TRoute>(this TRoute route) where TRoute : IEndpointConventionBuilder => route.WithMetadata(Mark);
+    internal static TRoute ForCustomers<TRoute>(this TRoute route) where TRoute : IEndpointConventionBuilder =>
+        route.WithMetadata(OfEntrance);
 
     /// <summary>Takes the caller from the last address in X-Forwarded-For. Only that one is written by the proxy.</summary>
     internal static void UseEntranceCaller(this IApplicationBuilder application)
@@ -70,7 +71,8 @@ public static class Entrance
     }
 
     private static bool IsForCustomers(Endpoint route) =>
-        route.Metadata.Contains(Mark) && (route.Metadata.GetMetadata<RightRequirement>() ?? RightRequirement.Default).Right <= HighestRight;
+        route.Metadata.Contains(OfEntrance)
+        && (route.Metadata.GetMetadata<RightRequirement>() ?? RightRequirement.Default).Right <= HighestRight;
 
-    private sealed class Marker;
+    private sealed class Tag;
 }

@@ -12,7 +12,7 @@ namespace BloomCoin.Benchmarks.Sockets;
 internal static class ReceiveBenchmark
 {
     /// <summary>The targets: frames a second and core, and the ratio to the bare loop with checksum.</summary>
-    private const double Mark = 1_000_000, PartOfBare = 0.6;
+    private const double Target = 1_000_000, PartOfBare = 0.6;
 
     private const int Runs = 5, QuickRuns = 2;
 
@@ -44,8 +44,8 @@ internal static class ReceiveBenchmark
                 Console.WriteLine($"| {connections} | {(double)dropped * PeerSockets.Phase.Length / gateway.BytesReceived:p1} of the frames did not fit the batches | | | | |");
             Print(connections, "gateway, with checksum", cost, bare);
             Print(connections, "gateway, without the time for checksums", cost with { Nanoseconds = cost.Nanoseconds - hash }, bare);
-            var isReached = 1e9 / cost.Nanoseconds >= Mark && bare.Nanoseconds / cost.Nanoseconds >= PartOfBare && cost.Allocated < LeastObject;
-            Console.WriteLine($"| {connections} | target: {Mark:n0} frames/s, {PartOfBare:p0}, no allocation | {(isReached ? "reached" : "missed")} | | | |");
+            var isReached = 1e9 / cost.Nanoseconds >= Target && bare.Nanoseconds / cost.Nanoseconds >= PartOfBare && cost.Allocated < LeastObject;
+            Console.WriteLine($"| {connections} | target: {Target:n0} frames/s, {PartOfBare:p0}, no allocation | {(isReached ? "reached" : "missed")} | | | |");
         }
     }
 

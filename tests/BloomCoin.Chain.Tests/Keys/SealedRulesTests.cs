@@ -90,9 +90,9 @@ public sealed class SealedRulesTests
     [Fact]   // so that all versions agree about the networks that exist
     public void Without_a_reward_in_the_definition_the_reward_halves_and_has_no_bound()
     {
-        Assert.Equal(Rewards.At(15_127) + (UInt128)Constants.MaxAmount, Network.Rules.MostClaimed(15_127, Constants.MaxAmount));
+        Assert.Equal(Rewards.At(15_127) + (UInt128)Constants.MaxAmount, Network.Rules.MaxReward(15_127, Constants.MaxAmount));
         var changed = ChainParameters.Sealed(Network.Definition! with { Changes = [new SealerChange(20_000, Network.Definition.Sealers) { Reward = 5 }] });
-        Assert.Equal([Rewards.First / 2, 5ul], ((int[])[19_999, 20_000]).Select(height => (ulong)changed.Rules.MostClaimed(height, 0)));
+        Assert.Equal([Rewards.First / 2, 5ul], ((int[])[19_999, 20_000]).Select(height => (ulong)changed.Rules.MaxReward(height, 0)));
     }
 
     [Fact]

@@ -47,7 +47,7 @@ public sealed class AllocationTests
     public void Verifying_claims_allocates_nothing()
     {
         var valid = new bool[Contributions];
-        AssertAllocatesNothing(() => PhaseClaim.Verify(Rows, Weights, valid));
+        AssertAllocatesNothing(() => CoherenceCheck.Verify(Rows, Weights, valid));
     }
 
     [Fact]

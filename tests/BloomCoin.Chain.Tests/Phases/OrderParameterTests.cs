@@ -88,9 +88,9 @@ public sealed class OrderParameterTests
     [InlineData(float.NaN, false)]
     [InlineData(float.PositiveInfinity, false)]
     public void A_claim_holds_when_it_is_within_a_hundredth_of_r(float coherence, bool valid) =>
-        Assert.Equal(valid, PhaseClaim.IsValid(new ushort[Oscillators.Count], coherence));
+        Assert.Equal(valid, CoherenceCheck.IsValid(new ushort[Oscillators.Count], coherence));
 
     [Fact]
     public void A_claim_below_zero_is_false_even_for_phases_without_coherence() => Assert.False(
-        PhaseClaim.IsValid(Enumerable.Range(0, 64).Select(i => (ushort)(i * 1024)).ToArray(), -0.001f));
+        CoherenceCheck.IsValid(Enumerable.Range(0, 64).Select(i => (ushort)(i * 1024)).ToArray(), -0.001f));
 }

@@ -355,7 +355,7 @@ public sealed class ReceiptTests : IDisposable
     private async Task<int> Verify(string receipt, NetworkDefinition definition, Encoding? encoding = null)
     {
         await File.WriteAllTextAsync(_app.PathOf("receipt.json"), receipt, encoding ?? Encoding.ASCII);
-        await File.WriteAllTextAsync(_app.PathOf("network.json"), definition.ToMarkedJson());
+        await File.WriteAllTextAsync(_app.PathOf("network.json"), definition.ToExportedJson());
         return await _app.Run("verify", _app.PathOf("receipt.json"), _app.PathOf("network.json"));
     }
 }

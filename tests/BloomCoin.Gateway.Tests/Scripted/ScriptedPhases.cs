@@ -34,7 +34,7 @@ internal sealed class ScriptedPhases(TimeProvider time) : IPhaseMergeGrain
         for (var index = 0; index < batch.Count; index++)
         {
             var claim = batch[index];
-            valid[index] = PhaseClaim.IsValid(claim.Phases, claim.Coherence);
+            valid[index] = CoherenceCheck.IsValid(claim.Phases, claim.Coherence);
             if (valid[index] && claim.Network == NetworkGroup.None) height.Hold(claim.Peer.ToString(), claim.Coherence, claim.Phases);
         }
 

@@ -58,6 +58,6 @@ public sealed class AnnouncementTests
         await peer.Send(Wire.Headers(4, ReferenceChain.Headers(4, 2)));
         await peer.ExpectAnswerToPing();
         var session = Assert.Single(gateway.Sessions.AllEstablished);
-        Assert.Equal((new Hash256(ReferenceChain.Hashes(5, 5)), 5u), (gateway.Gateways[0].Blocks.Peers[session].Announced!.Value, session.ClaimedHeight));
+        Assert.Equal((new Hash256(ReferenceChain.Hashes(5, 5)), 5u), (gateway.Gateways[0].Blocks.Peers[session].Announced!.Value, session.ReportedHeight));
     }
 }

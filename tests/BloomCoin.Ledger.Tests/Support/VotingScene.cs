@@ -197,7 +197,7 @@ internal sealed class VotingScene : IReplicaHost, IAsyncDisposable
     {
         var (before, own) = (Voting, key is { } letter ? OpenKey(_keys[letter - 'a']) : null);
         Conditions = new SiloConditions(Time);
-        var miner = new MinerSettings(own, KuramotoProfile.Standard, 0, TimeSpan.FromSeconds(1)) { ClaimFirstStart = ClaimFirstStart };
+        var miner = new MinerSettings(own, KuramotoProfile.Standard, 0, TimeSpan.FromSeconds(1)) { ConsumeFirstStart = ConsumeFirstStart };
         var (log, metrics) = (NullLogger<ChainWatch>.Instance, new ChainMetrics(new TestMeters(), Time));
         var setup = new ReplicaSetup(_chain, _coins, _votes, Network, Time, new VerifiedTransactions(), metrics, Conditions, log, miner);
         _replica = new ChainReplica(setup with { Cores = Cores }, this, log);
@@ -305,7 +305,7 @@ internal sealed class VotingScene : IReplicaHost, IAsyncDisposable
 
     Task<bool> IReplicaHost.HasPayments() => Task.FromResult(false);
 
-    private bool ClaimFirstStart()
+    private bool ConsumeFirstStart()
     {
         (var mayBegin, MayBeginChain) = (MayBeginChain, false);
         return mayBegin;

@@ -45,7 +45,7 @@ public sealed class SyncCandidatesTests
         var low = Peer(10);
         Report(low);
         Report(low, Peer(20));
-        Assert.Equal(20u, Next(15)!.ClaimedHeight);
+        Assert.Equal(20u, Next(15)!.ReportedHeight);
         Candidate(20).Tried(Candidate(20).Peer, HeaderStep.Done("no more"));
         Assert.Equal(low, Next(15));
         Candidate(10).Tried(low, HeaderStep.Pause("no answer", TimeSpan.FromSeconds(10)));
@@ -164,7 +164,7 @@ public sealed class SyncCandidatesTests
         Report(peer);
         Assert.Null(Next(5));
 
-        Report(peer with { ClaimedHeight = 21 });
+        Report(peer with { ReportedHeight = 21 });
         Assert.NotNull(Next(5));
         Report(peer with { Announced = Block });
         Assert.NotNull(Next(5));
@@ -192,7 +192,7 @@ public sealed class SyncCandidatesTests
     {
         var peer = Peer(20);
         Tried(peer, HeaderStep.Pause("too early", TimeSpan.FromSeconds(10)));
-        Report(peer with { ClaimedHeight = 30, Announced = Block });
+        Report(peer with { ReportedHeight = 30, Announced = Block });
         _time.Advance(TimeSpan.FromSeconds(9.9));
         Assert.Null(Next(5));
         _time.Advance(TimeSpan.FromSeconds(0.1));
@@ -223,7 +223,7 @@ public sealed class SyncCandidatesTests
         _time.Advance(TimeSpan.FromSeconds(10.1));
         _candidates.Update(new GatewayPeers(OtherGateway, [Peer(7)]));
         Assert.Equal(1, _candidates.Count);
-        Assert.Equal(7u, Next(5)!.ClaimedHeight);
+        Assert.Equal(7u, Next(5)!.ReportedHeight);
     }
 
     [Fact]
@@ -244,7 +244,7 @@ public sealed class SyncCandidatesTests
     {
         Report(Peer(20), Peer(30));
         Report(Peer(8));
-        Assert.Equal(8u, Next(5)!.ClaimedHeight);
+        Assert.Equal(8u, Next(5)!.ReportedHeight);
     }
 
     private static SyncPeer Peer(uint claim) => new($"peer:{claim}", Guid.NewGuid(), claim, null);
@@ -264,7 +264,7 @@ public sealed class SyncCandidatesTests
         var passed = new List<SyncCandidate>();
         while (_candidates.Next(5, passed) is { } next)
         {
-            if (next.Peer.ClaimedHeight == claim) return next;
+            if (next.Peer.ReportedHeight == claim) return next;
             passed.Add(next);
         }
 

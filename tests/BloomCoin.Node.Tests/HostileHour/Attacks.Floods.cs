@@ -40,7 +40,7 @@ internal static partial class Attacks
     }
 
     /// <summary>Creates a PHASE that claims a coherence of 1 for phases with almost none.</summary>
-    private static byte[] WrongClaim(Random random)
+    private static byte[] WrongCoherence(Random random)
     {
         var phases = new byte[126];
         random.NextBytes(phases);

@@ -28,7 +28,7 @@ internal static partial class Attacks
         new("TX flood, unsigned", 8, Flood(Unsigned)) { Ends = DisconnectReason.Banned, OrEnds = [DisconnectReason.ProtocolViolation], IsBanned = true },
         Violation("GET_BLOCKS flood", 8, Flood(_ => AskForMuch)),
         Violation("ADDR flood", 8, Flood(Addresses)),
-        new("PHASE flood, wrong claims", 8, Flood(WrongClaim)) { Ends = DisconnectReason.Banned, OrEnds = [DisconnectReason.ProtocolViolation], IsBanned = true },
+        new("PHASE flood, wrong coherence", 8, Flood(WrongCoherence)) { Ends = DisconnectReason.Banned, OrEnds = [DisconnectReason.ProtocolViolation], IsBanned = true },
         new("requests blocks and never reads", 8, NeverRead) { Ends = DisconnectReason.SlowReader, ReceiveBuffer = 4096, Takes = TimeSpan.FromSeconds(110) },
         new("headers with an unknown parent", 6, Unlinked) { Ends = DisconnectReason.InvalidHeader, IsBanned = true },
         new("invalid blocks that were not requested", 8, BadBlocks) { Ends = DisconnectReason.InvalidBlock, IsBanned = true },

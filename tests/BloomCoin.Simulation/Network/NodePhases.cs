@@ -55,7 +55,7 @@ internal sealed class NodePhases(SimulatedNode node, NetworkContext network)
     public void OnPhase(HeldMerge phase, PeerLink source)
     {
         if ((!source.Exchange.TakeRequest(phase.Height) && !source.Admits(MessageType.Phase)) || phase.Height < WorkingHeight) return;
-        var isValid = PhaseClaim.IsValid(MemoryMarshal.Cast<byte, ushort>(phase.Phases.Span), phase.Coherence);
+        var isValid = CoherenceCheck.IsValid(MemoryMarshal.Cast<byte, ushort>(phase.Phases.Span), phase.Coherence);
         source.Note(isValid ? PeerEvent.ValidPhase : PeerEvent.InvalidPhase);
         if (!isValid) return;
         if (source.IsTrusted) source.Exchange.Received(phase.Height, phase.Digest, Time.GetTimestamp());

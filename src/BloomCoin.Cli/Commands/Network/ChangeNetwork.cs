@@ -165,7 +165,7 @@ internal static class ChangeNetwork
     {
         try
         {
-            var json = Encoding.UTF8.GetBytes(definition.ToMarkedJson());
+            var json = Encoding.UTF8.GetBytes(definition.ToExportedJson());
             var facts = NetworkFacts.Of(ChainParameters.Sealed(NetworkDefinition.Parse(json)));   // fails if a value is not valid
             Overwrite(path, json);
             return context.Report($"changed {path}", sheet => report(facts, sheet));

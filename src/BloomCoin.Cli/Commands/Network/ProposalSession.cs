@@ -61,7 +61,7 @@ internal sealed class ProposalSession(
         if (definition.Changes.All(entry => entry.Parent is null)) return file;
         var proven = (await ReadProofs(node, cancellation)).Select(proof => (Hash256?)proof.Block).ToHashSet();
         var entries = definition.Changes.Select(entry => entry with { IsAmendment = proven.Contains(entry.Parent) });
-        return (definition with { Changes = [.. entries] }).ToMarkedJson().TrimEnd();
+        return (definition with { Changes = [.. entries] }).ToExportedJson().TrimEnd();
     }
 
     public int List(bool asJson) => context.Show(open, ApiJson.Indented.ProposalsFacts, asJson, (facts, sheet) =>

@@ -127,7 +127,7 @@ public static class SqliteBackup
     {
         try
         {
-            // The mark makes the node check the chain, so a backup from another hand must not be able to suppress it.
+            // The flag makes the node check the chain, so a backup from another hand must not be able to suppress it.
             using var database = SqliteDataSource.OpenAlone(file);
             using var drop = new SqliteCommand("DROP TABLE IF EXISTS restored", database);
             drop.ExecuteNonQuery();
@@ -143,8 +143,8 @@ public static class SqliteBackup
     /// <summary>Makes a sealer that starts on this database wait, because it may have voted since the backup (spec/finality 4).</summary>
     private static void MarkRestored(SqliteConnection database)
     {
-        using var mark = new SqliteCommand(ChainStore.MarkRestored, database);
-        mark.ExecuteNonQuery();
+        using var flag = new SqliteCommand(ChainStore.MarkRestored, database);
+        flag.ExecuteNonQuery();
     }
 
     /// <summary>Deletes a copy. A log or journal that stayed would be applied to the next copy.</summary>

@@ -85,7 +85,7 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
 
     private readonly SqliteWriterCache _cache = new(cacheKiB);
     private readonly SqliteReaders _readers = new(source);
-    private readonly RevisionMark _mark = new(source.Path);
+    private readonly RevisionFile _revisionFile = new(source.Path);
 
     /// <summary>The number of the last probe, which is in the file's header as its user_version.</summary>
     private int _probes = Environment.TickCount & 0xFFFFFF;
@@ -107,11 +107,11 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
     /// <summary>
     /// Marks the database as restored if its folder has seen later votes. An emptied one is left alone: it may be for another network.
     /// </summary>
-    /// <returns>Whether this call has set the mark.</returns>
+    /// <returns>Whether this call has set the flag.</returns>
     public async Task<bool> CompareWithFolder(CancellationToken cancellation)
     {
         var stored = await ReadState(cancellation);
-        if (stored is not { Revision: > 0, IsRestored: false } || stored.Revision >= _mark.Read()) return false;
+        if (stored is not { Revision: > 0, IsRestored: false } || stored.Revision >= _revisionFile.Read()) return false;
         await SetRestored(cancellation);
         return (await ReadState(cancellation)).IsRestored;
     }
@@ -233,7 +233,7 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
 
     protected override void OnSaved(long revision, FinalityWrite write)
     {
-        _mark.Write(revision);
+        _revisionFile.Write(revision);
         if (write.Quorums.Count > 0) _ = Checkpoints.RunIfNearlyFull();
     }
 

@@ -32,8 +32,8 @@ public abstract class BlockPeer(RelayPeer link)
     /// <summary>True while a frame is arriving.</summary>
     public abstract bool IsSending { get; }
 
-    /// <summary>The greatest height that the peer has claimed, in its VERSION or by announcing a block. Not verified.</summary>
-    public abstract uint ClaimedHeight { get; set; }
+    /// <summary>The greatest height that the peer has reported, in its VERSION or by announcing a block. Not verified.</summary>
+    public abstract uint ReportedHeight { get; set; }
 
     /// <summary>The peer's clock; null unless the peer is chosen.</summary>
     public abstract PeerClock? Clock { get; }

@@ -84,7 +84,7 @@ public sealed class BlockRelay
         var isRoutine = _context.HasFastBlocks && peer.Announced is not null;
         peer.Record(peer.Number(announced));
         if (IsSealed) peer.Clock?.Announced(BlockHeader.Read(last).Timestamp);
-        if (height >= peer.ClaimedHeight) peer.ClaimedHeight = height;
+        if (height >= peer.ReportedHeight) peer.ReportedHeight = height;
         if (headers.Count == 1 && _fetch.TryFetch(peer, height, last, announced)) return;
 
         // On a sealed network a chain of equal length can be better than ours.

@@ -63,7 +63,7 @@ public sealed class SyncHeartbeat(IRelayContext context, IBlockHost host, Predic
 
         static Hash256? KeyOf(BlockPeer peer) => Party.Of(peer.Link.Rank, peer.Link.Key).Key;
 
-        (uint News, long Age) Usefulness(BlockPeer peer) => (HasNews(peer) ? peer.ClaimedHeight : 0, -peer.Link.EstablishedAt);
+        (uint News, long Age) Usefulness(BlockPeer peer) => (HasNews(peer) ? peer.ReportedHeight : 0, -peer.Link.EstablishedAt);
     }
 
     /// <summary>Lets the chain's writer tell two nodes with one ID from a restarted node whose old connection seems open.</summary>
@@ -74,13 +74,13 @@ public sealed class SyncHeartbeat(IRelayContext context, IBlockHost host, Predic
         foreach (var peer in suspects.SelectMany(same => same)) peer.Probe();
     }
 
-    private bool HasNews(BlockPeer peer) => context.Tip.Current is var tip && (peer.ClaimedHeight > tip.Height
-        || (peer.ClaimedHeight == tip.Height && peer.Announced is { } announced && announced != tip.Hash));
+    private bool HasNews(BlockPeer peer) => context.Tip.Current is var tip && (peer.ReportedHeight > tip.Height
+        || (peer.ReportedHeight == tip.Height && peer.Announced is { } announced && announced != tip.Hash));
 
     /// <summary>
     /// Describes a peer without its last announcement while the announced block is under way, because the sync would download it again.
     /// </summary>
-    private SyncPeer Describe(BlockPeer peer) => (peer.ClaimedHeight, peer.Announced) switch
+    private SyncPeer Describe(BlockPeer peer) => (peer.ReportedHeight, peer.Announced) switch
     {
         (var height, { } block) when isUnderWay(block) => peer.Describe(Math.Min(height, (uint)context.Tip.Height), announced: null),
         var (height, announced) => peer.Describe(height, announced),

@@ -36,7 +36,7 @@ internal sealed class Connection : RelayPeer, IPeerLink
         (Role, _access) = (own.Keys.RoleOf(Key), AccessRules.Judge(own.Keys, Key));
         IsOutbound = Node.Dials.Contains(Remote) || Node.Seeds.Contains(Remote);
         Nonce = other.Silo.Nonce;
-        (Blocks, Payments) = (new BlockLink(this, own) { ClaimedHeight = (uint)other.Tip.Height }, new PaymentLink(this, own));
+        (Blocks, Payments) = (new BlockLink(this, own) { ReportedHeight = (uint)other.Tip.Height }, new PaymentLink(this, own));
         Clock.Told((ulong)(other.Time.GetUtcNow() + clockLead).ToUnixTimeSeconds());
     }
 
@@ -370,7 +370,7 @@ internal sealed class BlockLink(Connection connection, Gateway gateway) : BlockP
 
     public override bool IsSending => false;
 
-    public override uint ClaimedHeight { get; set; }
+    public override uint ReportedHeight { get; set; }
 
     public override PeerClock Clock => connection.Clock;
 
@@ -431,7 +431,7 @@ internal sealed class PaymentLink(Connection connection, Gateway gateway) : Tran
 
     public override bool HasMempool => !connection.IsIdle;
 
-    public override uint ClaimedHeight => connection.Blocks.ClaimedHeight;
+    public override uint ReportedHeight => connection.Blocks.ReportedHeight;
 
     public override void Push(ReadOnlyMemory<byte> transaction) => connection.Send(new TxMessage(transaction.Span));
 

@@ -114,7 +114,7 @@ internal sealed class Machine
 
     public void Tell(string what) => _world.Story?.Tell(Name, what);
 
-    public bool ClaimFirstStart()
+    public bool ConsumeFirstStart()
     {
         (var mayBegin, MayBeginChain) = (MayBeginChain, false);
         return mayBegin;

@@ -44,7 +44,7 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
         var (cores, verified, meters) = (new VirtualCores(process), new VerifiedTransactions(), NoMeters.Instance);
         _miner = new(machine.Seals ? key : null, KuramotoProfile.Standard, RoundsPerSecond, GossipInterval: TimeSpan.FromSeconds(1))
         {
-            ClaimFirstStart = machine.ClaimFirstStart,
+            ConsumeFirstStart = machine.ConsumeFirstStart,
         };
         var setup = new ReplicaSetup(_store, _store, _store, parameters, Time, verified, new(meters, Time), Conditions, _log, _miner);
         _replica = new ChainReplica(setup with { Cores = cores, Random = process.World.Random }, this, _log);

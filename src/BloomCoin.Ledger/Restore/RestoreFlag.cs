@@ -3,7 +3,7 @@ using BloomCoin.Ledger.Storage;
 namespace BloomCoin.Ledger.Restore;
 
 /// <summary>Tells whether a database still has everything that its backup has brought, whatever the version of its schema.</summary>
-internal static class RestoreMark
+internal static class RestoreFlag
 {
     /// <summary>The number of columns of restore_check if a version has begun the check that kept the whole backup.</summary>
     private const int FormerColumns = 6;

@@ -6,13 +6,13 @@ namespace BloomCoin.Benchmarks.Phases;
 
 /// <summary>Measures computing r of one contribution and verifying its claim. The baseline is r with Math.SinCos in double precision.</summary>
 [MemoryDiagnoser]
-public class ClaimBenchmark
+public class CoherenceBenchmark
 {
     private readonly PhaseRows _all = new();
     private readonly float[] _claims = new float[PhaseRows.Count];
     private readonly bool[] _valid = new bool[PhaseRows.Count];
 
-    public ClaimBenchmark()
+    public CoherenceBenchmark()
     {
         for (var k = 0; k < PhaseRows.Count; k++) _claims[k] = (float)OrderParameter.Of(Row(k)).R;
     }
@@ -38,7 +38,7 @@ public class ClaimBenchmark
     public double Vector512() => Sum(KernelPath.Vector512);
 
     [Benchmark(OperationsPerInvoke = PhaseRows.Count)]
-    public int Verify() => PhaseClaim.Verify(_all.Rows, _claims, _valid);
+    public int Verify() => CoherenceCheck.Verify(_all.Rows, _claims, _valid);
 
     private double Sum(KernelPath path)
     {

@@ -5,7 +5,7 @@ using CsCheck;
 namespace BloomCoin.Chain.Tests.Phases;
 
 // spec/wire-protocol 4.2: finite, in [0, 1], within 0.01 of r(phases)
-public sealed class PhaseClaimTests
+public sealed class CoherenceCheckTests
 {
     private static readonly Gen<ushort[]> Row = Gen.Select(Gen.UShort, Gen.Int[1, 65536], Gen.Int[0, 65535].Array[Oscillators.Count])
         .Select((middle, spread, draws) => draws.Select(draw => unchecked((ushort)(middle + draw % spread))).ToArray());
@@ -17,10 +17,10 @@ public sealed class PhaseClaimTests
         Gen.Select(Row, Gen.Int[-40, 40], Gen.Bool).Seeded().Sample((row, steps, above) =>
         {
             var r = OrderParameter.Of(row).R;
-            var edge = (float)(r + (above ? PhaseClaim.Tolerance : -PhaseClaim.Tolerance));
+            var edge = (float)(r + (above ? CoherenceCheck.Tolerance : -CoherenceCheck.Tolerance));
             var claim = edge + steps * 6e-8f;   // about a unit in the last place of a claim near 1
-            var expected = claim is >= 0 and <= 1 && Math.Abs(r - claim) <= PhaseClaim.Tolerance;
-            Assert.Equal(expected, PhaseClaim.IsValid(path, row, claim));
+            var expected = claim is >= 0 and <= 1 && Math.Abs(r - claim) <= CoherenceCheck.Tolerance;
+            Assert.Equal(expected, CoherenceCheck.IsValid(path, row, claim));
         }, iter: 2_000);
 
     [Fact]
@@ -30,8 +30,8 @@ public sealed class PhaseClaimTests
             ushort[] rows = [.. claims.SelectMany(claim => claim.Item1)];
             float[] coherences = [.. claims.Select((claim, k) => k % 2 == 0 ? claim.Item2 : (float)OrderParameter.Of(claim.Item1).R)];
             var valid = new bool[claims.Length];
-            var holding = PhaseClaim.Verify(rows, coherences, valid);
-            Assert.Equal(claims.Select((claim, k) => PhaseClaim.IsValid(claim.Item1, coherences[k])), valid);
+            var holding = CoherenceCheck.Verify(rows, coherences, valid);
+            Assert.Equal(claims.Select((claim, k) => CoherenceCheck.IsValid(claim.Item1, coherences[k])), valid);
             Assert.Equal(valid.Count(holds => holds), holding);
         });
 
@@ -40,14 +40,14 @@ public sealed class PhaseClaimTests
     {
         float[] coherences = [float.NaN, float.PositiveInfinity, float.NegativeInfinity, -float.Epsilon, 1.0000001f, 1f];
         var valid = new bool[coherences.Length];
-        Assert.Equal(1, PhaseClaim.Verify(new ushort[coherences.Length * Oscillators.Count], coherences, valid));
+        Assert.Equal(1, CoherenceCheck.Verify(new ushort[coherences.Length * Oscillators.Count], coherences, valid));
         Assert.Equal([false, false, false, false, false, true], valid);
     }
 
     [Fact]
     public void A_batch_needs_63_phases_per_claim_and_space_for_every_verdict()
     {
-        Assert.Throws<ArgumentOutOfRangeException>(() => PhaseClaim.Verify(new ushort[64], [1f], new bool[1]));
-        Assert.Throws<ArgumentOutOfRangeException>(() => PhaseClaim.Verify(new ushort[Oscillators.Count], [1f], []));
+        Assert.Throws<ArgumentOutOfRangeException>(() => CoherenceCheck.Verify(new ushort[64], [1f], new bool[1]));
+        Assert.Throws<ArgumentOutOfRangeException>(() => CoherenceCheck.Verify(new ushort[Oscillators.Count], [1f], []));
     }
 }

@@ -9,7 +9,7 @@ namespace BloomCoin.Ledger.Storage;
 /// database. The file is renamed after the commit, so a crash can only leave it behind.
 /// </remarks>
 /// <param name="database">The path of the database.</param>
-internal sealed class RevisionMark(string database)
+internal sealed class RevisionFile(string database)
 {
     private readonly string _prefix = database + ".revision-";
     private readonly Lock _lock = new();
