@@ -26,7 +26,8 @@ internal sealed class LateNodes(FastChain chain, DirectoryInfo folder) : IDispos
         return new DataFolder(created.FullName);
     }
 
-    public Task<NodeUnderTest> Start(IEnumerable<string> settings) => NodeUnderTest.Ready(NodeUnderTest.Program, [.. Settings, .. settings]);
+    public Task<NodeUnderTest> Start(IEnumerable<string> settings, string[]? program = null) =>
+        NodeUnderTest.Ready(program ?? NodeUnderTest.Program, [.. Settings, .. settings]);
 
     public async Task<TipFacts> ReadTip(NodeUnderTest node)
     {

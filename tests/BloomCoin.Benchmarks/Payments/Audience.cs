@@ -13,7 +13,7 @@ namespace BloomCoin.Benchmarks.Payments;
 /// <summary>The peers and payment streams of one node. Their delays count from the node's own event of a block.</summary>
 internal sealed class Audience : IAsyncDisposable
 {
-    private const int FullNodes = 20;
+    public const int FullNodes = 20;
 
     private static readonly int Peers = Sizes.Peers(3000);
 
