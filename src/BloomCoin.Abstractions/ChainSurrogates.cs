@@ -63,3 +63,32 @@ internal sealed class OutPointConverter : IConverter<OutPoint, OutPointSurrogate
 
     public OutPointSurrogate ConvertToSurrogate(in OutPoint value) => new() { TxId = value.TxId, Index = value.Index };
 }
+
+[GenerateSerializer, Alias("signers.set.v1")]
+internal struct SignerSetSurrogate
+{
+    [Id(0)] public byte[] Bytes { get; set; }
+}
+
+[RegisterConverter]
+internal sealed class SignerSetConverter : IConverter<SignerSet, SignerSetSurrogate>
+{
+    public SignerSet ConvertFromSurrogate(in SignerSetSurrogate surrogate) => SignerSet.Read(surrogate.Bytes);
+
+    public SignerSetSurrogate ConvertToSurrogate(in SignerSet value) => new() { Bytes = value.ToBytes() };
+}
+
+[GenerateSerializer, Alias("signers.change.v1")]
+internal struct SignerChangeSurrogate
+{
+    [Id(0)] public int Height { get; set; }
+    [Id(1)] public SignerSet Signers { get; set; }
+}
+
+[RegisterConverter]
+internal sealed class SignerChangeConverter : IConverter<SignerChange, SignerChangeSurrogate>
+{
+    public SignerChange ConvertFromSurrogate(in SignerChangeSurrogate surrogate) => new(surrogate.Height, surrogate.Signers);
+
+    public SignerChangeSurrogate ConvertToSurrogate(in SignerChange value) => new() { Height = value.Height, Signers = value.Signers };
+}

@@ -174,6 +174,10 @@ public sealed record NetworkFacts(
     /// <summary>The height from which the network accepts each id of a payer only once; null if it lacks that rule.</summary>
     [JsonPropertyName("claims_from")]
     public int? ClaimsFrom { get; init; }
+
+    /// <summary>The height from which an address can set its signers; null if the network lacks that rule.</summary>
+    [JsonPropertyName("signers_from")]
+    public int? SignersFrom { get; init; }
 }
 
 /// <summary>Coins that exist from the start of a network.</summary>
@@ -181,7 +185,12 @@ public sealed record NetworkFacts(
 /// <param name="Amount">The amount in units.</param>
 public sealed record AllocationFacts(
     [property: JsonPropertyName("address")] string Address,
-    [property: JsonPropertyName("amount")] ulong Amount) : ApiRecord;
+    [property: JsonPropertyName("amount")] ulong Amount) : ApiRecord
+{
+    /// <summary>The first signers of the address; null if its own key signs.</summary>
+    [JsonPropertyName("signers"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public SignersFacts? Signers { get; init; }
+}
 
 /// <summary>The sealers from a height on.</summary>
 /// <param name="Height">The first height at which they seal.</param>

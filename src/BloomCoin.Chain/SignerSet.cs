@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Security.Cryptography;
+using System.Text.Json.Serialization;
 
 namespace BloomCoin.Chain;
 
@@ -19,6 +20,12 @@ public sealed class SignerSet : IEquatable<SignerSet>
     {
         (Threshold, _keys) = (threshold, [.. keys.Order()]);
         if (FindFault(threshold, _keys) is { } fault) throw new ArgumentException(fault);
+    }
+
+    [JsonConstructor]
+    private SignerSet(IReadOnlyList<Hash256> keys, int threshold)
+        : this(threshold, keys)
+    {
     }
 
     /// <summary>The number of different keys that must sign. A transaction needs as many inputs of the address.</summary>

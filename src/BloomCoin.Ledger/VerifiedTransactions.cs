@@ -7,8 +7,8 @@ namespace BloomCoin.Ledger;
 /// The transactions whose signatures the mempool has verified on this silo, so that the chain does not verify them again in a block. Thread-safe.
 /// </summary>
 /// <remarks>
-/// A txid does not cover the signatures, so the hash of all bytes counts. The signatures are valid on every branch that has the inputs: an input names its
-/// output by txid, and that txid covers the owner's address.
+/// A txid does not cover the signatures, so the hash of all bytes counts. These determine the owner of each input, because an input names
+/// its output by txid. The signers of an owner differ between branches and heights, so the keys of signers count too.
 /// </remarks>
 internal sealed class VerifiedTransactions
 {
@@ -19,16 +19,23 @@ internal sealed class VerifiedTransactions
     private readonly Lock _lock = new();
     private readonly RecentSet<Hash256> _hashes = new(Limit);
 
-    public void Add(Transaction transaction)
+    /// <param name="transaction">The transaction.</param>
+    /// <param name="keys">Its <see cref="Chain.Rules.SignerRules.LabelledKeys"/>.</param>
+    public void Add(Transaction transaction, params ReadOnlySpan<Hash256> keys)
     {
-        var hash = DoubleSha256.Of(transaction.Bytes.Span);
+        var hash = HashOf(transaction, keys);
         lock (_lock) _hashes.Add(hash);
     }
 
-    public bool Contains(Transaction transaction)
+    /// <inheritdoc cref="Add" path="/param"/>
+    public bool Contains(Transaction transaction, params ReadOnlySpan<Hash256> keys)
     {
         if (_hashes.Count == 0) return false;   // as during a sync
-        var hash = DoubleSha256.Of(transaction.Bytes.Span);
+        var hash = HashOf(transaction, keys);
         lock (_lock) return _hashes.Contains(hash);
     }
+
+    /// <remarks>A transaction ends where its counts say, so no other one has these bytes.</remarks>
+    private static Hash256 HashOf(Transaction transaction, ReadOnlySpan<Hash256> keys) =>
+        DoubleSha256.Of(keys.IsEmpty ? transaction.Bytes.Span : [.. transaction.Bytes.Span, .. Hash256.Join(keys)]);
 }

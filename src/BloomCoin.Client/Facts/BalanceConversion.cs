@@ -11,7 +11,11 @@ internal static class BalanceConversion
     extension(BalanceFacts)
     {
         public static BalanceFacts Of(string address, Balance balance, IReadOnlyList<UnspentFacts>? unspent) =>
-            new(address, balance.Height, balance.Total, balance.Spendable, balance.Immature, balance.Outputs, unspent);
+            new(address, balance.Height, balance.Total, balance.Spendable, balance.Immature, balance.Outputs, unspent)
+            {
+                Signers = SignersFacts.Of(balance.Signers?.Signers, balance.Signers?.Height),
+                CanSetSigners = balance.CanSetSigners ? true : null,
+            };
     }
 
     extension(AvailableFacts)
@@ -21,6 +25,9 @@ internal static class BalanceConversion
             [.. funds.Outputs.Select(output => new AvailableOutputFacts(output.Output.ToString(), output.Amount, output.IsPending))])
         {
             FeeRate = funds.FeeRate ?? Payment.DefaultFeeRate,
+            Signers = SignersFacts.Of(funds.Signers?.Signers, funds.Signers?.Height),
+            CanSetSigners = funds.CanSetSigners ? true : null,
+            PendingSigners = SignersFacts.Of(funds.PendingSigners),
         };
 
         public static AvailableFacts Of(string address, OrderFunds order) => AvailableFacts.Of(address, order.Funds) with

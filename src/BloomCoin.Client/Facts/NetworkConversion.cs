@@ -21,13 +21,28 @@ public static class NetworkConversion
             Symbol = network.Symbol,
             Members = network.Definition?.Members?.Select(key => key.ToString()).ToList(),
             Reward = network.Definition?.Reward,
-            Allocations = network.GenesisTransaction?.Outputs.Select(output => new AllocationFacts(output.Address.ToString(), output.Amount)).ToList(),
+            Allocations = network.GenesisTransaction?.Outputs.Select(output => Convert(network.Definition!, output)).ToList(),
             IdleTime = network.Definition?.IdleTime,
             MinBlockTimeMs = network.Definition?.MinBlockTimeMs,
             FeeRate = network.Definition?.FeeRate,
             ClaimsFrom = network.Definition?.ClaimsFrom,
+            SignersFrom = network.Definition?.SignersFrom,
         };
     }
+
+    extension(SignersFacts)
+    {
+        /// <param name="signers">The signers; null returns null.</param>
+        /// <param name="height">The height of the block that has set them.</param>
+        internal static SignersFacts? Of(SignerSet? signers, int? height = null) =>
+            signers is null ? null : new(signers.Threshold, [.. signers.Keys.Select(key => key.ToString())], height);
+    }
+
+    private static AllocationFacts Convert(NetworkDefinition network, TransactionOutput allocation) =>
+        new(allocation.Address.ToString(), allocation.Amount)
+        {
+            Signers = SignersFacts.Of(network.FirstSigners.GetValueOrDefault(allocation.Address), height: 0),
+        };
 
     private static SealersFacts Convert(NetworkDefinition network, SealerChange change) =>
         Convert(network, change.Height) with { Reward = change.Reward, FeeRate = change.FeeRate, Parent = change.Parent?.ToString() };

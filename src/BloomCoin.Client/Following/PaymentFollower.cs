@@ -270,7 +270,9 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
                 // If the node has never had the block, the position says what was in it.
                 var block = await FindUndone(last, cancellation);
                 if (block is null && last.Height <= final.Height) throw await DescribeMissing(final.Height, cancellation);
-                lost.AddRange((block?.Transactions ?? []).Skip(1).SelectMany(transaction => PaymentsIn(transaction, PaymentState.Undone)));
+                var undone = (block?.Transactions ?? []).Skip(1).Where(Pays).ToList();
+                var payers = await SpentOutputs.FindPayers(node, undone.FindAll(IsLabelled), cancellation);
+                lost.AddRange(undone.SelectMany(one => PaymentsIn(one, payers.GetValueOrDefault(one.Id), PaymentState.Undone)));
                 last = block is null ? final : new NamedBlock(last.Height - 1, block.Header.PrevHash);
                 if (last.Height <= final.Height) final = last;
             }
@@ -329,7 +331,7 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
             var transactions = await node.Mempool.ReadTransactions(txids, cancellation);
             _read.UnionWith(transactions.Select(transaction => transaction.Id));
             var payers = await SpentOutputs.FindPayers(node, transactions, cancellation);
-            foreach (var payment in transactions.SelectMany(transaction => PaymentsIn(transaction, PaymentState.Pending)))
+            foreach (var payment in transactions.SelectMany(one => PaymentsIn(one, payers[one.Id], PaymentState.Pending)))
             {
                 if (HasRoom && !_unsettled.ContainsKey(payment.Output))
                     yield return Report(payment with { Payer = payers[payment.Output.TxId] });
@@ -411,10 +413,14 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
         return null;
     }
 
-    /// <summary>Returns the payments of a transaction to the address; none if the address itself has signed it.</summary>
-    private IEnumerable<PaymentNews> PaymentsIn(Transaction transaction, PaymentState state) =>
-        transaction.Outputs.Any(output => output.Address == address)
-            && !SignatureCheck.Verifies(new SignatureClaim(transaction, 0, address))
+    private static bool IsLabelled(Transaction transaction) => new SignatureClaim(transaction, 0, default).IsLabelled;
+
+    private bool Pays(Transaction transaction) => transaction.Outputs.Any(output => output.Address == address);
+
+    /// <summary>Returns the payments of a transaction to the address; none if the address itself pays.</summary>
+    /// <remarks>A signature without a label shows its owner even if the node has lost the input. A signer's key may sign for any address.</remarks>
+    private IEnumerable<PaymentNews> PaymentsIn(Transaction transaction, Hash256? payer, PaymentState state) =>
+        Pays(transaction) && !(IsLabelled(transaction) ? payer == address : SignatureCheck.Verifies(new SignatureClaim(transaction, 0, address)))
             ? PaymentsIn(transaction.Id, transaction.Outputs, state)
             : [];
 

@@ -71,6 +71,10 @@ public static class SubmitVerdicts
     public static bool IsHeld(this SubmitVerdict verdict) =>
         verdict.Outcome is SubmitOutcome.Accepted or SubmitOutcome.AlreadyHeld or SubmitOutcome.Confirmed;
 
+    /// <summary>Returns the <see cref="Api.RefusalCause"/> of a rejection that another node or a later block may not make; otherwise null.</summary>
+    internal static string? FindCause(this SubmitVerdict verdict) =>
+        verdict.HasMissingInput() ? Api.RefusalCause.MissingInput : verdict.HasWrongSigners ? Api.RefusalCause.WrongSigners : null;
+
     /// <summary>
     /// Explains a rejection in one line: the broken rule or the mempool's reason, followed by the node's own explanation.
     /// </summary>

@@ -69,7 +69,7 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
             Outcome = verdict.Outcome.ToString(),
             Rule = verdict.Rule,
             Rival = rival is not null && await SpendsInputOf(transaction, rival, cancellation) ? rival : null,
-            Cause = verdict.HasMissingInput() ? RefusalCause.MissingInput : null,
+            Cause = verdict.FindCause(),
         };
     }
 

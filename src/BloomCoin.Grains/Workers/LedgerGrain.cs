@@ -56,8 +56,14 @@ internal sealed class LedgerGrain(
         return [.. known];
     }
 
-    public Task<AddressPayments> GetHistory(Hash256 address, TransactionPlace? before, int count) =>
-        Ask(QueryTimeout, end => coins.ReadHistory(address, before, Math.Clamp(count, 1, MaxPage), end));
+    public async Task<AddressPayments> GetHistory(Hash256 address, TransactionPlace? before, int count)
+    {
+        var page = await Ask(QueryTimeout, end => coins.ReadHistory(address, before, Math.Clamp(count, 1, MaxPage), end));
+        return page with { Transactions = Array.ConvertAll(page.Transactions, WithoutVoidRecord) };
+
+        AddressPayment WithoutVoidRecord(AddressPayment row) =>
+            row.Signers is null || parameters.Rules.HasSigners(row.Place.Height) ? row : row with { Signers = null };
+    }
 
     public async Task<BlockPayment[]> ListPayments(int start, int count, int perBlock) => [.. await Ask(
         QueryTimeout,
@@ -246,8 +252,14 @@ internal sealed class LedgerGrain(
         var confirmed = balance.Total - balance.Immature;
         var available = hasAll ? Sum(all) : confirmed - UInt128.Min(confirmed, spent) + Sum(pending.Available);
         var largest = all.OrderByDescending(output => output.Amount).Take(Payment.MaxInputs);
-        var funds = new AvailableFunds(height, ulong.CreateSaturating(available), balance.Immature, pending.Waiting, [.. largest]);
-        return (funds with { FeeRate = parameters.Definition?.FeeRateAt(height + 1) }, isConsistent);
+        var funds = new AvailableFunds(height, ulong.CreateSaturating(available), balance.Immature, pending.Waiting, [.. largest])
+        {
+            FeeRate = parameters.Definition?.FeeRateAt(height + 1),
+            Signers = await Ask(QueryTimeout, end => balances.FindSigners(address, balance.Tip, end)),
+            CanSetSigners = parameters.Rules.HasSigners(height + 1),
+            PendingSigners = pending.Signers,
+        };
+        return (funds, isConsistent);
 
         static UInt128 Sum(IEnumerable<AvailableOutput> some) => some.Aggregate(UInt128.Zero, (sum, output) => sum + output.Amount);
     }

@@ -48,7 +48,7 @@ internal sealed class AppendPipeline
     /// <summary>Lets the next batch be judged on top of a run that the store is about to append to the tip.</summary>
     public void WriteBegins(AppendedBatch? batch, StoredTip tip, Branch trial)
     {
-        (_written, _readings) = (trial.Hash == batch?.End ? trial.Above(tip.Best.Height) : null, tip.Readings);
+        (_written, _readings) = (trial.Hash == batch?.End ? trial.Above(tip.Best.Id) : null, tip.Readings);
         if (_written is not null) batch!.Written.TrySetResult(_written);
     }
 }

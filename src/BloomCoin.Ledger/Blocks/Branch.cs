@@ -60,6 +60,7 @@ internal sealed class Branch(HeaderWindow window, SealerHistory sealers, ChainWo
         {
             await outputs.Load(headers.Blocks.Select(block => block.Block));
             await outputs.LoadClaims(headers.Blocks);
+            await outputs.LoadSigners(headers.Blocks, parameters.Rules);
             var coins = outputs.Above(headers.Blocks);
             for (var i = 0; i < headers.Blocks.Count; i++)
             {
@@ -68,7 +69,7 @@ internal sealed class Branch(HeaderWindow window, SealerHistory sealers, ChainWo
                 violation = failure;
                 headers = Follow(linked.Span[..i], parameters, now, out _);
                 coins = outputs.Above(headers.Blocks);
-                foreach (var valid in headers.Blocks) coins.Add(valid.Block, valid.Height);
+                foreach (var valid in headers.Blocks) coins.Add(valid.Block, valid.Height, parameters.Rules);
                 break;
             }
 
@@ -80,11 +81,11 @@ internal sealed class Branch(HeaderWindow window, SealerHistory sealers, ChainWo
     public Branch Accept() => new(window, sealers, work, _coins!.MergeDown());
 
     /// <summary>Returns this trial for blocks that are judged on top of it while the store writes it.</summary>
-    /// <param name="height">The height of the branch that it extends, which the store has.</param>
-    public Branch Above(int height) => new(window, sealers, work, () => Task.FromResult(_coins!.OnStore(height)));
+    /// <param name="stored">The end of the branch that it extends, which the store has.</param>
+    public Branch Above(BlockId stored) => new(window, sealers, work, () => Task.FromResult(_coins!.OnStore(stored)));
 
     /// <summary>Returns this trial as the best chain, whose outputs are in the store now.</summary>
-    public Branch AcceptAsBest(ICoinStore store) => new(window, sealers, work, BranchCoins.At(Height, store));
+    public Branch AcceptAsBest(ICoinStore store) => new(window, sealers, work, BranchCoins.At(Id, store));
 
     /// <summary>Checks everything that needs no outputs, up to the first block that breaks a rule.</summary>
     private (HeaderWindow Window, SealerHistory Sealers, ChainWork Work, List<StoredBlock> Blocks) Follow(

@@ -1,4 +1,5 @@
 using BloomCoin.Chain;
+using BloomCoin.Chain.Finality;
 using BloomCoin.Chain.Rules;
 using BloomCoin.Ledger.Storage;
 
@@ -14,34 +15,37 @@ namespace BloomCoin.Ledger.Blocks;
 internal sealed class BranchCoins
 {
     private readonly ICoinStore _store;
-    private readonly int _forkHeight;
+    private readonly BlockId _fork;
     private readonly Dictionary<OutPoint, CoinState> _loaded;
     private readonly HashSet<PayerClaim> _claimed;
+    private readonly Dictionary<Hash256, SignerChange> _signers;
     private readonly BranchCoins? _below;
     private readonly CoinView _view;
 
-    private BranchCoins(ICoinStore store, int forkHeight, Dictionary<OutPoint, CoinState> loaded, BranchCoins? below)
+    private BranchCoins(ICoinStore store, BlockId fork, Dictionary<OutPoint, CoinState> loaded, BranchCoins? below)
     {
-        (_store, _forkHeight, _loaded, _below) = (store, forkHeight, loaded, below);
+        (_store, _fork, _loaded, _below) = (store, fork, loaded, below);
         _claimed = below?._claimed ?? [];
-        _view = below is null ? new CoinView(output => _loaded.GetValueOrDefault(output), _claimed.Contains) : below._view.Above();
+        _signers = below?._signers ?? [];
+        _view = below?._view.Above()
+            ?? new CoinView(output => _loaded.GetValueOrDefault(output), _claimed.Contains, _signers.GetValueOrDefault);
     }
 
-    /// <summary>Returns the outputs of the best chain at a height.</summary>
-    public static BranchCoins At(int height, ICoinStore store) => new(store, height, [], null);
+    /// <summary>Returns the outputs of the best chain at one of its blocks, whose hash may be zero if it is not at hand.</summary>
+    public static BranchCoins At(BlockId fork, ICoinStore store) => new(store, fork, [], null);
 
     /// <summary>Returns a layer on top of this one, with room for the blocks that will be tried on it.</summary>
     public BranchCoins Above(IEnumerable<StoredBlock> blocks)
     {
-        var layer = new BranchCoins(_store, _forkHeight, _loaded, this);
+        var layer = new BranchCoins(_store, _fork, _loaded, this);
         layer._view.Expect(blocks.Sum(block => block.Transactions.Sum(one => one.Inputs.Count + one.Outputs.Count)));
         return layer;
     }
 
-    /// <summary>Returns the changes of this layer on top of the best chain at a height, without the layers between them.</summary>
-    public BranchCoins OnStore(int height)
+    /// <summary>Returns the changes of this layer on top of the best chain at a block, without the layers between them.</summary>
+    public BranchCoins OnStore(BlockId fork)
     {
-        var coins = At(height, _store);
+        var coins = At(fork, _store);
         coins._view.Absorb(_view);
         return coins;
     }
@@ -89,11 +93,18 @@ internal sealed class BranchCoins
         }
 
         var places = await _store.ReadClaims(wanted);
-        _claimed.UnionWith(wanted.Where((_, i) => places[i]?.Height <= _forkHeight));
+        _claimed.UnionWith(wanted.Where((_, i) => places[i]?.Height <= _fork.Height));
 
         CoinState Find(OutPoint output) => made.TryGetValue(output.TxId, out var maker) && output.Index < (uint)maker.Outputs.Count
             ? CoinState.Unspent(default(Coin) with { Address = maker.Outputs[(int)output.Index].Address })
             : _view.Find(output);
+    }
+
+    /// <summary>Reads the signers at the fork of the addresses whose outputs the blocks spend. <see cref="Load"/> must have read these.</summary>
+    public async Task LoadSigners(IReadOnlyList<StoredBlock> blocks, IRuleSet rules)
+    {
+        _signers.Clear();
+        foreach (var (address, signers) in await _store.FindSigners(rules, FindOwners(blocks), _fork)) _signers.Add(address, signers);
     }
 
     /// <summary>
@@ -104,14 +115,27 @@ internal sealed class BranchCoins
         SpendingRules.Check(block, height, _view, claims, rules);
 
     /// <summary>Applies a block that is known to be valid on this branch.</summary>
-    public void Add(Block block, int height)
+    public void Add(Block block, int height, IRuleSet rules)
     {
         foreach (var transaction in block.Transactions) _view.Apply(transaction, height);
+        if (rules.HasSigners(height)) _view.ApplySigners(block, height);
+    }
+
+    private IEnumerable<Hash256> FindOwners(IReadOnlyList<StoredBlock> blocks)
+    {
+        Dictionary<Hash256, Transaction>? made = null;
+        var transactions = blocks.SelectMany(block => block.Transactions);
+        foreach (var (output, _) in transactions.Where(one => !one.IsCoinbase).SelectMany(one => one.Inputs))
+        {
+            if (_view.Find(output) is { Status: not CoinStatus.Missing } found) yield return found.Coin.Address;
+            else if ((made ??= transactions.DistinctBy(one => one.Id).ToDictionary(one => one.Id)).TryGetValue(output.TxId, out var maker)
+                && output.Index < (uint)maker.Outputs.Count) yield return maker.Outputs[(int)output.Index].Address;
+        }
     }
 
     /// <summary>Returns the state of an output at the fork, without the later blocks of the best chain.</summary>
     private CoinState AtFork(StoredCoin stored) =>
-        stored.Coin.Height > _forkHeight ? CoinState.Missing
-        : stored.SpentHeight <= _forkHeight ? CoinState.Spent(stored.Coin)
+        stored.Coin.Height > _fork.Height ? CoinState.Missing
+        : stored.SpentHeight <= _fork.Height ? CoinState.Spent(stored.Coin)
         : CoinState.Unspent(stored.Coin);
 }

@@ -54,13 +54,13 @@ internal sealed class Branches(IChainStore chain, ICoinStore coins, IRuleSet rul
     private async Task<BranchCoins> ReadCoins(Hash256 hash)
     {
         var path = await chain.FindBranch(hash) ?? throw new InvalidOperationException($"the store has lost block {hash}, the end of a branch");
-        var branch = BranchCoins.At(path.ForkHeight, coins);
+        var branch = BranchCoins.At(new(path.ForkHeight, path.Blocks.Count == 0 ? hash : default), coins);
         for (var next = 0; next < path.Blocks.Count;)
         {
             var bodies = await chain.ReadBlocks([.. path.Blocks.Skip(next).Take(Chunk)], Constants.MaxBlockLength);
             var blocks = bodies.Select(bytes => AcceptedBlock.Parse(bytes)).ToList();
             await branch.Load(blocks);
-            foreach (var block in blocks) branch.Add(block, path.ForkHeight + ++next);
+            foreach (var block in blocks) branch.Add(block, path.ForkHeight + ++next, rules);
         }
 
         return branch;

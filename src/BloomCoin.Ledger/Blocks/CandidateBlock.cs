@@ -18,6 +18,12 @@ internal sealed class CandidateBlock
     /// <summary>The definition by which its sealer was checked; null on mainnet.</summary>
     private NetworkDefinition? _judgedBy;
 
+    /// <summary>
+    /// The <see cref="SignerRules.LabelledKeys"/> by which its signatures are valid. They may have been read from an outdated chain, so
+    /// each judgement compares them, and <see cref="Refuted"/>, with the keys that it finds.
+    /// </summary>
+    private Hash256[]? _signedBy;
+
     private CandidateBlock(ReadOnlyMemory<byte> bytes, Block? block, RuleViolation? violation) => (Bytes, Block, Violation) = (bytes, block, violation);
 
     /// <summary>The block in canonical form; as received if it breaks a rule.</summary>
@@ -29,11 +35,11 @@ internal sealed class CandidateBlock
     /// <summary>The rule that the block breaks on every branch: one of its structure, or an invalid seal or signature. Null if none is known.</summary>
     public RuleViolation? Violation { get; private set; }
 
-    /// <summary>
-    /// True once the block's signatures were verified. They are valid on every branch that has its inputs: an input names its output by txid, and the
-    /// txid covers the owner's address.
-    /// </summary>
-    public bool IsSigned { get; private set; }
+    /// <summary>True once the block's signatures were verified.</summary>
+    public bool IsSigned => _signedBy is not null;
+
+    /// <summary>A signature that is not valid for the signer that it names; null if none is known.</summary>
+    public SignatureClaim? Refuted { get; private set; }
 
     /// <summary>The hash of the parent; null if the bytes are shorter than a header.</summary>
     public Hash256? Parent => ParentOf(Bytes.Span);
@@ -98,7 +104,7 @@ internal sealed class CandidateBlock
     internal sealed class OpenSignatures
     {
         private readonly List<SignatureClaim> _claims = [];
-        private readonly List<(CandidateBlock Block, int End)> _blocks = [];
+        private readonly List<(CandidateBlock Block, int End, Hash256[] Keys)> _blocks = [];
 
         public bool Any => _claims.Count > 0;
 
@@ -109,8 +115,10 @@ internal sealed class CandidateBlock
         {
             var before = _claims.Count;
             var violation = check(_claims);
-            if (violation is not null || block.IsSigned) _claims.RemoveRange(before, _claims.Count - before);
-            if (violation is null) _blocks.Add((block, _claims.Count));
+            if (block.Refuted is { } refuted && _claims.IndexOf(refuted, before) >= 0) violation ??= refuted.ToViolation();
+            var keys = SignerRules.LabelledKeys(_claims.Skip(before));
+            if (violation is not null || block._signedBy?.SequenceEqual(keys) == true) _claims.RemoveRange(before, _claims.Count - before);
+            if (violation is null) _blocks.Add((block, _claims.Count, keys));
             return violation;
         }
 
@@ -119,24 +127,30 @@ internal sealed class CandidateBlock
         /// </summary>
         public async Task<bool> Verify(VerifiedTransactions verified, Cores cores)
         {
-            var known = await cores.Run(
-                _blocks.Sum(one => (long)one.Block.Bytes.Length),
-                () => _claims.Select(claim => claim.Transaction).Distinct().Where(verified.Contains).ToHashSet());
+            var known = await cores.Run(_blocks.Sum(one => (long)one.Block.Bytes.Length), () => FindKnown(verified));
             var open = _claims.FindAll(claim => !known.Contains(claim.Transaction));
             var invalid = await cores.FindInvalid(open) is >= 0 and var index ? _claims.IndexOf(open[index]) : -1;
-            foreach (var (block, end) in _blocks)
+            foreach (var (block, end, keys) in _blocks)
             {
                 if (invalid >= 0 && invalid < end)
                 {
-                    block.Violation = _claims[invalid].ToViolation();
+                    if (_claims[invalid].IsLabelled) block.Refuted = _claims[invalid];
+                    else block.Violation = _claims[invalid].ToViolation();
                     return false;
                 }
 
-                block.IsSigned = true;
+                block._signedBy = keys;
             }
 
             _claims.Clear();
             return true;
+        }
+
+        private HashSet<Transaction> FindKnown(VerifiedTransactions verified)
+        {
+            var labelled = _claims.Where(claim => claim.IsLabelled).ToLookup(claim => claim.Transaction);
+            var transactions = _claims.Select(claim => claim.Transaction).Distinct();
+            return [.. transactions.Where(one => verified.Contains(one, SignerRules.LabelledKeys(labelled[one])))];
         }
     }
 }

@@ -23,8 +23,7 @@ internal sealed class CandidateTransaction
     public bool IsNew { get; }
 
     /// <summary>
-    /// True if this process has verified the signatures before. They are valid wherever the inputs exist: an input names its output by txid, and the
-    /// txid covers the owner's address.
+    /// True if this process has verified the signatures before. That says nothing about those with a label, whose keys may have changed.
     /// </summary>
     public bool IsVerified { get; set; }
 
@@ -42,6 +41,12 @@ internal sealed class CandidateTransaction
 
     /// <summary>The signatures to verify.</summary>
     public List<SignatureClaim> Claims { get; } = [];
+
+    /// <inheritdoc cref="SignerRules.LabelledKeys"/>
+    public Hash256[] LabelledKeys => SignerRules.LabelledKeys(Claims);
+
+    /// <summary>True for an orphan that conflicts with a pending transaction, but lacks the signatures that would prove a double spend.</summary>
+    public bool IsUnproved { get; set; }
 
     /// <summary>The verdict; null while the candidate is open.</summary>
     public SubmitVerdict? Verdict { get; private set; }
@@ -105,7 +110,7 @@ internal sealed class CandidateTransaction
     /// A peer relays only what it has accepted, so another node holds it. A client that was refused pays with other outputs, and if it sends this
     /// transaction to another node all the same, a peer relays it.
     /// </remarks>
-    public void Contest(TransactionPool pool) => IsNewRival = !IsLocal && pool.Contest(Transaction!, IsOrphan ? null : Claim);
+    public void Contest(TransactionPool pool) => IsNewRival = !IsLocal && !IsUnproved && pool.Contest(Transaction!, IsOrphan ? null : Claim);
 
     /// <summary>
     /// Closes the candidate as a transaction of the best chain. Replaces the earlier verdict that its inputs are spent, because it has spent them itself.
@@ -134,5 +139,6 @@ internal sealed class CandidateTransaction
         Verdict = new SubmitVerdict(Transaction?.Id, outcome, rule, reason, HasBadSignature: Fault == Faults.BadSignature)
         {
             IsOrphan = IsOrphan,
+            HasWrongSigners = Fault == Faults.WrongSigners,
         };
 }

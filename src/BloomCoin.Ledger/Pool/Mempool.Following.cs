@@ -35,6 +35,12 @@ internal sealed partial class Mempool
     /// <summary>The bytes of clients' transactions that blocks have taken since the pool's last tip.</summary>
     private long _taken;
 
+    /// <summary>True if blocks that the pool has followed may have changed the signers of an address.</summary>
+    private bool _maySignersDiffer;
+
+    /// <summary>The first height of the rule of signers when the pool was last judged. A silo can hear of an amendment after later blocks.</summary>
+    private int? _signersFrom;
+
     public PaymentTraces Traces => _traces;
 
     /// <summary>Receives the hash of a new block, and when the pool had accepted those of its transactions that it held.</summary>
@@ -110,7 +116,7 @@ internal sealed partial class Mempool
             else readsStore = true;
         }
 
-        await RemoveClaimants();
+        if (_poolTip is { } extended) await RemoveInvalidated(extended);
         var known = await _host.ReadTip();
         if (!readsStore && _fork is null && _poolTip is { } current && current.Hash == known.Hash) return current;
 
@@ -131,7 +137,7 @@ internal sealed partial class Mempool
     {
         var tip = await CatchUp();
         var candidates = _displaced.Rows.Select(row => CandidateTransaction.ReadStored(row.Bytes, row.Received, row.IsLocal)).ToList();
-        var returned = await Admit(candidates, tip.Height + 1, isFromPeers: false);
+        var returned = await Admit(candidates, tip, isFromPeers: false);
         _rebroadcast.Announce(returned.Select(one => _pool.Find(one.Transaction!.Id)!));
         await _displaced.Expire(_fence.Epoch);
         return returned.Count;
@@ -159,7 +165,7 @@ internal sealed partial class Mempool
     {
         _decided.Clear();   // a reorganisation can have made them valid again
         _foreignClaims.Clear();
-        (_pool, var returned, var storedAgain, var expired) = await _recovery.Run(tip.Height + 1, previous: _pool);
+        (_pool, var returned, var storedAgain, var expired) = await _recovery.Run(tip, previous: _pool);
         if (expired > 0) _log.TransactionsExpired(expired);
         if (_pool.Count > 0) _log.MempoolRecovered(_pool.Count, tip.Height);
         if (storedAgain > 0) _log.TransactionsStoredAgain(storedAgain);
@@ -178,8 +184,9 @@ internal sealed partial class Mempool
         if (await _connected.Find(from, to, fork) is not { } blocks) return false;
 
         await foreach (var block in _connected.Read(blocks)) Confirm(block);
-        await RemoveClaimants();
-        if (fork is not null) _rebroadcast.AnnounceReturned(_pool, await _reorganisation.Run(_pool, to.Height + 1));
+        _maySignersDiffer |= fork is not null;
+        await RemoveInvalidated(to);
+        if (fork is not null) _rebroadcast.AnnounceReturned(_pool, await _reorganisation.Run(_pool, to));
         if (to.Height < from.Height) await Remove([.. _pool.BestFirst.Where(held => held.ValidFrom > to.Height + 1)]);
         return true;
     }
@@ -198,6 +205,7 @@ internal sealed partial class Mempool
             }
 
             Confirm(transaction);
+            _maySignersDiffer |= SignerRecord.IsIn(transaction);
             _traces.Confirmed(transaction.Id, block.Hash);
         }
 
@@ -218,14 +226,19 @@ internal sealed partial class Mempool
         if (Mark.Of(transaction) is { } mark) _foreignClaims.Add(new ClaimRow(mark.Name, transaction.Inputs[0].Spends, default));
     }
 
-    /// <summary>Removes the transactions whose claims the new blocks have given to others.</summary>
-    private async Task RemoveClaimants()
+    /// <summary>Removes the transactions whose claims the new blocks have given to others, and those whose signers have changed.</summary>
+    private async Task RemoveInvalidated(ChainTip tip)
     {
-        if (_foreignClaims.Count == 0) return;
+        var signersFrom = _network.Definition?.SignersFrom;
+        var checksSigners = _pool.Count > 0 && (signersFrom != _signersFrom || (_maySignersDiffer && signersFrom is not null));
+        (_signersFrom, _maySignersDiffer) = (signersFrom, false);
+        if (_foreignClaims.Count == 0 && !checksSigners) return;
         var isDeleting = _decided.Count > 0;
         try
         {
-            foreach (var lost in await _admission.RemoveClaimants(_pool, _foreignClaims)) _decided.Enqueue(lost.Id);
+            var claimants = _foreignClaims.Count > 0 ? await _admission.RemoveClaimants(_pool, _foreignClaims) : [];
+            var unsigned = checksSigners ? await _admission.RemoveUnsigned(_pool, tip) : [];
+            foreach (var lost in claimants.Concat(unsigned)) _decided.Enqueue(lost.Id);
         }
         catch
         {

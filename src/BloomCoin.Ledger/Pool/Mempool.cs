@@ -82,7 +82,7 @@ internal sealed partial class Mempool : IDisposable
         _deferred = new DeferredWrites(store, isOn: network.MinBlockTime is not null);
         store = _displaced = new DisplacedTransactions(_deferred, network, time);
         (_host, _store, _fence, _chain, _limits, _metrics, _time, _log) = (host, store, fence, chain, limits, metrics, time, log);
-        _network = network;
+        (_network, _signersFrom) = (network, network.Definition?.SignersFrom);
         _admission = new PoolAdmission(coins, signatures, verified, network, _displaced, new FormerFeeRate(chain, limits.Expiry, time));
         _recovery = new Recovery(store, fence, _admission, limits, time);
         _reorganisation = new Reorganisation(store, fence, coins, _admission, time);
@@ -194,7 +194,10 @@ internal sealed partial class Mempool : IDisposable
     {
         var spent = await FindSpent(outputs);
         var (available, waiting) = _pool.FindUnspent(address);
-        return new PendingFunds(_poolTip?.Hash, spent, [.. available.Select(one => new AvailableOutput(one.Output, one.Amount, IsPending: true))], waiting);
+        return new PendingFunds(_poolTip?.Hash, spent, [.. available.Select(one => new AvailableOutput(one.Output, one.Amount, IsPending: true))], waiting)
+        {
+            Signers = _pool.FindChanger(address) is { } changer ? SignerRecord.Read(changer.Transaction) : null,
+        };
     }
 
     /// <summary>Returns the pending transactions that claim these names for a payer.</summary>
@@ -270,7 +273,7 @@ internal sealed partial class Mempool : IDisposable
             var now = _time.GetUtcNow();
             var candidates = calls.SelectMany(call => call.Transactions).Select(bytes => CandidateTransaction.ReadNew(bytes, now, isLocal: source is null)).ToList();
             candidates.ForEach(_refused.RefuseForged);
-            Announce(await Admit(candidates, tip.Height + 1, isFromPeers: source is not null), calls);
+            Announce(await Admit(candidates, tip, isFromPeers: source is not null), calls);
             AnnounceRivals(candidates, source);
             if (source is null) _rebroadcast.AnnounceResubmitted(_pool, candidates);
             foreach (var candidate in candidates) _metrics.Judged(candidate.Verdict!.Outcome);
@@ -294,7 +297,7 @@ internal sealed partial class Mempool : IDisposable
 
     /// <summary>Judges a batch, stores the valid transactions, and judges the orphans that were waiting for them.</summary>
     /// <returns>The accepted transactions, parents before children.</returns>
-    private async Task<List<CandidateTransaction>> Admit(List<CandidateTransaction> candidates, int nextHeight, bool isFromPeers)
+    private async Task<List<CandidateTransaction>> Admit(List<CandidateTransaction> candidates, ChainTip tip, bool isFromPeers)
     {
         var judged = new List<CandidateTransaction>();
         var evicted = new List<PooledTransaction>();
@@ -302,7 +305,7 @@ internal sealed partial class Mempool : IDisposable
         {
             for (var batch = candidates; batch.Count > 0;)
             {
-                evicted.AddRange(await _admission.Admit(_pool, batch, nextHeight));
+                evicted.AddRange(await _admission.Admit(_pool, batch, tip));
                 judged.AddRange(batch);
                 var parents = batch.Where(candidate => candidate.IsAccepted).Select(candidate => candidate.Transaction!.Id).ToHashSet();
                 batch = [.. _orphans.TakeChildrenOf(parents).Select(orphan => orphan.Reopen())];

@@ -1,5 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Chain.Finality;
 using BloomCoin.Chain.Rules;
 using BloomCoin.Ledger.Storage;
 
@@ -29,11 +30,12 @@ internal sealed class PoolAdmission(
     /// <summary>Gives every open candidate its verdict and adds the accepted ones to the pool.</summary>
     /// <param name="pool">The pool.</param>
     /// <param name="candidates">The batch.</param>
-    /// <param name="nextHeight">The height of the next block, by which the transactions are judged.</param>
+    /// <param name="tip">The tip. The transactions are judged for the block after it.</param>
     /// <returns>The evicted transactions. They can include some of this batch.</returns>
     public async Task<IReadOnlyCollection<PooledTransaction>> Admit(
-        TransactionPool pool, IReadOnlyList<CandidateTransaction> candidates, int nextHeight)
+        TransactionPool pool, IReadOnlyList<CandidateTransaction> candidates, ChainTip tip)
     {
+        var nextHeight = tip.Height + 1;
         foreach (var candidate in candidates.Where(one => one.IsOpen && pool.Contains(one.Transaction!.Id)))
             candidate.Refuse(new PoolRefusal(SubmitOutcome.AlreadyHeld, ""));
 
@@ -41,18 +43,20 @@ internal sealed class PoolAdmission(
         if (open.Count == 0) return [];
 
         var coins = await BatchCoins.Find(open, pool, store, nextHeight);
-        var view = new CoinView(coins.Find);
+        var inputs = open.SelectMany(one => one.Transaction!.Inputs, (_, input) => coins.Find(input.Spends));
+        var signers = await FindSigners(inputs.Where(input => input.Status != CoinStatus.Missing).Select(input => input.Coin.Address), tip);
+        var view = new CoinView(coins.Find, isClaimedBelow: null, signers.GetValueOrDefault);
         foreach (var candidate in open) CheckSpending(candidate, view, nextHeight);
         await CheckClaims(open, coins);
         foreach (var candidate in open.Where(one => one.IsOpen && one.IsNew)) CheckInputs(candidate, coins);
         var atFormerRate = await CheckFees(open, nextHeight);
         RefuseDescendants(open, coins);
         await FindDecided(open.FindAll(candidate => candidate.Fault is Fault.AlreadySpent or Fault.MissingOutput), coins);
-        foreach (var orphan in open.Where(one => one.IsOrphan)) ClaimConflicts(orphan, pool, coins);
+        foreach (var orphan in open.Where(one => one.IsOrphan)) ClaimConflicts(orphan, pool, view);
         await VerifySignatures(open);
         var evicted = AddToPool(pool, [.. open], coins);
         formerRate.Count(atFormerRate);
-        foreach (var accepted in open.Where(one => one.IsAccepted)) verified.Add(accepted.Transaction!);
+        foreach (var accepted in open.Where(one => one.IsAccepted)) verified.Add(accepted.Transaction!, accepted.LabelledKeys);
         foreach (var refused in open.Where(one => one.IsOrphan || one.Verdict!.Outcome == SubmitOutcome.Conflict)) refused.Contest(pool);
         open.ForEach(TrackDisplaced);
         return evicted;
@@ -76,20 +80,32 @@ internal sealed class PoolAdmission(
         return Displace(removed);
     }
 
+    /// <summary>Removes and returns the transactions that the signers at a tip have not signed, and their descendants.</summary>
+    public async Task<IReadOnlyCollection<PooledTransaction>> RemoveUnsigned(TransactionPool pool, ChainTip tip)
+    {
+        var signers = await FindSigners(pool.BestFirst.SelectMany(held => held.Signers.Owners), tip);
+        var unsigned = pool.BestFirst.Where(held => !held.Signers.Hold(held.Transaction, signers)).ToList();
+        return Displace([.. unsigned.SelectMany(held => pool.Remove(held.Id))]);
+    }
+
+    private Task<IReadOnlyDictionary<Hash256, SignerChange>> FindSigners(IEnumerable<Hash256> owners, ChainTip tip) =>
+        store.FindSigners(network.Rules, owners, new BlockId(tip.Height, tip.Hash));
+
     private IReadOnlyCollection<PooledTransaction> Displace(IReadOnlyCollection<PooledTransaction> removed)
     {
         foreach (var one in removed) displaced.Add(new KeptTransaction(0, one.Id, one.Received, one.IsLocal, one.Transaction.Bytes));
         return removed;
     }
 
-    /// <summary>Keeps a transaction that was accepted before, and that only a rival of it or of an ancestor keeps out now.</summary>
+    /// <summary>Keeps a transaction that was accepted before, and that only a rival or a change of signers keeps out now.</summary>
     private void TrackDisplaced(CandidateTransaction candidate)
     {
         var (id, outcome) = (candidate.Transaction!.Id, candidate.Verdict!.Outcome);
         if (outcome is SubmitOutcome.Accepted or SubmitOutcome.AlreadyHeld) displaced.Release(id);
         else if (outcome == SubmitOutcome.Confirmed) displaced.Drop(id);
         else if (!candidate.IsNew
-            && (outcome == SubmitOutcome.Conflict || candidate.Fault is Fault.AlreadySpent or Fault.MissingOutput or Fault.AlreadyClaimed))
+            && (outcome == SubmitOutcome.Conflict
+                || candidate.Fault is Fault.AlreadySpent or Fault.MissingOutput or Fault.AlreadyClaimed or Fault.WrongSigners))
             displaced.Add(candidate.ToKept());
     }
 
@@ -97,11 +113,13 @@ internal sealed class PoolAdmission(
     /// <remarks>
     /// The amounts of invalid parents may be made up, but cannot overflow the fee: a TX has at most 990 inputs of at most 21 000 000 BLOOM.
     /// </remarks>
-    private static void CheckSpending(CandidateTransaction candidate, CoinView view, int nextHeight)
+    private void CheckSpending(CandidateTransaction candidate, CoinView view, int nextHeight)
     {
         var violation = SpendingRules.Check(candidate.Transaction!, nextHeight, view, candidate.Claims, out var fee);
-        if (violation is null) candidate.Fee = fee;
-        else candidate.Refuse(violation);
+        candidate.Fee = fee;
+        if ((violation ?? SignerRules.CheckRecord(candidate.Transaction!)) is { } broken) candidate.Refuse(broken);
+        else if (SignerRecord.IsIn(candidate.Transaction!) && !network.Rules.HasSigners(nextHeight))
+            candidate.Refuse(new PoolRefusal(SubmitOutcome.NotRelayed, "it sets signers, and this network has not adopted that rule"));
     }
 
     /// <summary>Refuses the candidates whose claim a block has. That block can be newer than their inputs, and contain them.</summary>
@@ -211,22 +229,23 @@ internal sealed class PoolAdmission(
     /// <summary>
     /// Leaves only the signatures that prove a double spend. The parent of an orphan may be the rival of another pending transaction, and never arrive here.
     /// </summary>
-    private static void ClaimConflicts(CandidateTransaction orphan, TransactionPool pool, BatchCoins coins)
+    private static void ClaimConflicts(CandidateTransaction orphan, TransactionPool pool, CoinView view)
     {
+        var inputs = orphan.Transaction!.Inputs;
+        var owners = inputs.Select(input => view.Find(input.Spends))
+            .Select(found => found.Status == CoinStatus.Missing ? (Hash256?)null : found.Coin.Address).ToArray();
+        var conflicting = owners.Where((_, i) => pool.FindSpender(inputs[i].Spends) is { IsContested: false }).ToHashSet();
         orphan.Claims.Clear();
-        var claimed = new HashSet<(Hash256, Hash256, Hash256)>();   // all inputs of one owner have the same signature
-        for (var i = 0; i < orphan.Transaction!.Inputs.Count; i++)
-        {
-            var input = orphan.Transaction.Inputs[i];
-            if (pool.FindSpender(input.Spends) is not { IsContested: false } || coins.Find(input.Spends) is not { Status: not CoinStatus.Missing, Coin.Address: var owner }) continue;
-            if (claimed.Add((owner, new Hash256(input.Signature.Span), new Hash256(input.Signature.Span[Hash256.Length..])))) orphan.Claims.Add(new SignatureClaim(orphan.Transaction, i, owner));
-        }
+        orphan.IsUnproved = SignerRules.Check(
+            orphan.Transaction, Array.ConvertAll(owners, owner => conflicting.Contains(owner) ? owner : null), view.FindSigners, orphan.Claims)
+            is not null;
+        if (orphan.IsUnproved) orphan.Claims.Clear();
     }
 
     private async Task VerifySignatures(List<CandidateTransaction> open)
     {
-        var unverified = open.FindAll(one => (one.IsOpen || one.IsOrphan) && one is { IsVerified: false, Claims.Count: > 0 }
-            && (one.IsNew || !verified.Contains(one.Transaction!)));
+        var unverified = open.FindAll(one => (one.IsOpen || one.IsOrphan) && one.Claims.Count > 0
+            && !(one.IsVerified && one.LabelledKeys.Length == 0) && (one.IsNew || !verified.Contains(one.Transaction!, one.LabelledKeys)));
         if (unverified.Count == 0) return;
         var invalid = await signatures.FindInvalid(unverified.ConvertAll(one => one.Claims));
         foreach (var (index, candidate) in unverified.Index())
@@ -238,7 +257,7 @@ internal sealed class PoolAdmission(
     /// <summary>
     /// Adds the open candidates to the pool. Repeats until a pass adds nothing, because a child can precede its parent in the batch.
     /// </summary>
-    private static List<PooledTransaction> AddToPool(TransactionPool pool, List<CandidateTransaction> open, BatchCoins coins)
+    private List<PooledTransaction> AddToPool(TransactionPool pool, List<CandidateTransaction> open, BatchCoins coins)
     {
         var evicted = new List<PooledTransaction>();
         for (var added = -1; added != 0;)
@@ -255,7 +274,7 @@ internal sealed class PoolAdmission(
     private static bool IsWaiting(CandidateTransaction candidate, BatchCoins coins) =>
         candidate.IsOpen && candidate.Transaction!.Inputs.Any(input => coins.IsOnlyInBatch(input.Spends));
 
-    private static bool TryAdd(CandidateTransaction candidate, TransactionPool pool, BatchCoins coins, List<PooledTransaction> evicted)
+    private bool TryAdd(CandidateTransaction candidate, TransactionPool pool, BatchCoins coins, List<PooledTransaction> evicted)
     {
         if (!candidate.IsOpen) return false;
 
@@ -271,7 +290,10 @@ internal sealed class PoolAdmission(
         {
             Claim = candidate.Claim,
             IsContested = candidate.IsContested,
-            ValidFrom = coins.FindLowestHeight(candidate.Transaction!),
+            Signers = VerifiedSigners.Of(candidate, coins),
+            ValidFrom = Math.Max(
+                coins.FindLowestHeight(candidate.Transaction!),
+                SignerRecord.IsIn(candidate.Transaction!) ? network.Definition?.SignersFrom ?? 0 : 0),
         };
         var isAdded = pool.TryAdd(entry, candidate.IsNew, evicted, out var refusal);
         if (isAdded) candidate.Accept();

@@ -26,11 +26,11 @@ internal sealed class Recovery(IMempoolStore store, IWriterFence fence, PoolAdmi
     private const int BlocksAtOnce = 4;
 
     /// <summary>Returns a new pool with the transactions that are valid in the next block: those of the store, and those that it has lost.</summary>
-    /// <param name="nextHeight">The height of the next block.</param>
+    /// <param name="tip">The tip.</param>
     /// <param name="previous">
     /// The previous pool, with acknowledged transactions only. Their signatures are not verified again.
     /// </param>
-    public async Task<Recovered> Run(int nextHeight, TransactionPool previous)
+    public async Task<Recovered> Run(ChainTip tip, TransactionPool previous)
     {
         var returned = await ReturnUndone();
         var expired = 0;
@@ -44,18 +44,18 @@ internal sealed class Recovery(IMempoolStore store, IWriterFence fence, PoolAdmi
             after = page[^1].Number;
             stored.UnionWith(page.Select(kept => kept.Id));
             expired += page.Count(IsExpired);
-            orphans.AddRange(await Judge(pool, Read(page, previous), nextHeight));
+            orphans.AddRange(await Judge(pool, Read(page, previous), tip));
         }
 
         while (orphans.Count > 0)
         {
             var before = orphans.Count;
-            orphans = [.. await Judge(pool, orphans.ConvertAll(one => one.Reopen()), nextHeight)];
+            orphans = [.. await Judge(pool, orphans.ConvertAll(one => one.Reopen()), tip)];
             if (orphans.Count == before) break;
         }
 
         await Delete(orphans);
-        return new(pool, returned, await StoreAgain(pool, previous, stored, nextHeight), expired);
+        return new(pool, returned, await StoreAgain(pool, previous, stored, tip), expired);
     }
 
     /// <summary>Stores the transactions of undone blocks, a few blocks at a time, and returns the first txids.</summary>
@@ -76,7 +76,7 @@ internal sealed class Recovery(IMempoolStore store, IWriterFence fence, PoolAdmi
     }
 
     /// <summary>Judges the transactions of the previous pool that the store has lost, and stores the valid ones.</summary>
-    private async Task<int> StoreAgain(TransactionPool pool, TransactionPool previous, HashSet<Hash256> stored, int nextHeight)
+    private async Task<int> StoreAgain(TransactionPool pool, TransactionPool previous, HashSet<Hash256> stored, ChainTip tip)
     {
         var count = 0;
         var lost = previous.ParentsFirst.Where(held => !stored.Contains(held.Id))
@@ -84,7 +84,7 @@ internal sealed class Recovery(IMempoolStore store, IWriterFence fence, PoolAdmi
         foreach (var page in lost.Chunk(PageSize))
         {
             var candidates = Read(page, previous);
-            var evicted = await admission.Admit(pool, candidates, nextHeight);
+            var evicted = await admission.Admit(pool, candidates, tip);
             var valid = page.Where((_, i) => candidates[i].IsAccepted).ToList();
             if (valid.Count > 0) await store.Change(fence.Epoch, new MempoolChange(valid, [.. evicted.Select(one => one.Id)], []));
             count += valid.Count;
@@ -114,9 +114,9 @@ internal sealed class Recovery(IMempoolStore store, IWriterFence fence, PoolAdmi
     /// <returns>The transactions whose parents were not found. The parent can come later, because a block's transactions are returned after their
     /// descendants.</returns>
     private async Task<IReadOnlyList<CandidateTransaction>> Judge(
-        TransactionPool pool, List<CandidateTransaction> candidates, int nextHeight)
+        TransactionPool pool, List<CandidateTransaction> candidates, ChainTip tip)
     {
-        var evicted = await admission.Admit(pool, candidates, nextHeight);
+        var evicted = await admission.Admit(pool, candidates, tip);
         var orphans = candidates.FindAll(one => one.IsOrphan);
         await Delete([.. candidates.Where(one => !one.IsAccepted && !one.IsOrphan)], evicted);
         return orphans;

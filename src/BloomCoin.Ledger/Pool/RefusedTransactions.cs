@@ -11,6 +11,7 @@ namespace BloomCoin.Ledger.Pool;
 /// <para>
 /// A txid is remembered only if every transaction with this txid would be refused. An invalid signature is no such reason, because a txid does not
 /// cover signatures: anybody could block an honest transaction with a forged copy. Neither is a missing output, because the parent may still arrive.
+/// Wrong signers are not remembered at all: the next block can make them right.
 /// </para>
 /// <para>
 /// A transaction with an invalid signature is remembered by the hash of all its bytes, because verifying 100 KB of them takes a tenth of a second.
@@ -35,7 +36,7 @@ internal sealed class RefusedTransactions
         if (candidate is { IsLocal: true, Verdict.Outcome: SubmitOutcome.Conflict }) return;
         if (candidate.Verdict is not { Txid: { } id, Outcome: not (SubmitOutcome.Accepted or SubmitOutcome.AlreadyHeld) }) return;
         if (candidate.Fault == Fault.BadSignature) _forged.Add(HashOf(candidate));
-        else if (candidate.Fault != Fault.MissingOutput) _ids.Add(id);
+        else if (candidate.Fault is not (Fault.MissingOutput or Fault.WrongSigners)) _ids.Add(id);
     }
 
     /// <summary>Refuses a candidate whose exact bytes are known to contain an invalid signature.</summary>

@@ -12,9 +12,9 @@ internal sealed class Reorganisation(IMempoolStore store, IWriterFence fence, IC
 {
     /// <summary>Undoes all blocks that the store lists. The pool must have followed the blocks that replace them.</summary>
     /// <param name="pool">The pool.</param>
-    /// <param name="nextHeight">The height of the next block.</param>
+    /// <param name="tip">The tip.</param>
     /// <returns>The first txids that are back in the pool.</returns>
-    public async Task<HashSet<Hash256>> Run(TransactionPool pool, int nextHeight)
+    public async Task<HashSet<Hash256>> Run(TransactionPool pool, ChainTip tip)
     {
         var returned = new HashSet<Hash256>();
         while (await store.ReadUndone(1) is [var undone])
@@ -22,7 +22,7 @@ internal sealed class Reorganisation(IMempoolStore store, IWriterFence fence, IC
             var (transactions, now) = (AcceptedBlock.Parse(undone.Bytes).Transactions, time.GetUtcNow());
             var candidates = transactions.Where(one => !one.IsCoinbase).Select(one => CandidateTransaction.ReadUndone(one, now)).ToList();
             var removed = new List<PooledTransaction>();
-            foreach (var page in candidates.Chunk(Recovery.PageSize)) removed.AddRange(await admission.Admit(pool, page, nextHeight));
+            foreach (var page in candidates.Chunk(Recovery.PageSize)) removed.AddRange(await admission.Admit(pool, page, tip));
             foreach (var output in await FindVanished(pool, transactions)) removed.AddRange(admission.RemoveSpender(pool, output));
 
             var back = candidates.Where(one => one.IsAccepted && pool.Contains(one.Transaction!.Id)).Select(one => one.ToKept()).ToList();

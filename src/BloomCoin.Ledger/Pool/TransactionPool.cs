@@ -26,6 +26,7 @@ internal sealed class TransactionPool(long maxBytes)
     private readonly PendingOutputs _outputs = new();
     private readonly Dictionary<OutPoint, PooledTransaction> _spenders = [];
     private readonly Dictionary<PayerClaim, PooledTransaction> _claimants = [];
+    private readonly Dictionary<Hash256, PooledTransaction> _changers = [];
     private readonly SortedSet<PooledTransaction> _byFeeRate = new(FeeRateOrder.BestFirst);
 
     /// <summary>The <see cref="PooledTransaction.Arrival"/> of the last transaction that was added.</summary>
@@ -59,6 +60,9 @@ internal sealed class TransactionPool(long maxBytes)
 
     /// <summary>Returns the transaction of the pool that has a claim; null if there is none.</summary>
     public PooledTransaction? FindClaimant(PayerClaim? claim) => claim is null ? null : _claimants.GetValueOrDefault(claim);
+
+    /// <summary>Returns the transaction of the pool that sets the signers of an address; null if there is none.</summary>
+    public PooledTransaction? FindChanger(Hash256? address) => address is { } known ? _changers.GetValueOrDefault(known) : null;
 
     /// <summary>
     /// Finds the output of a transaction in the pool, as a transaction in the next block would. Ignores whether another one in the pool spends it.
@@ -154,6 +158,7 @@ internal sealed class TransactionPool(long maxBytes)
 
         _entries.Add(entry.Id, entry);
         if (entry.Claim is { } claim) _claimants.Add(claim, entry);
+        if (entry.Changes is { } address) _changers.Add(address, entry);
         foreach (var input in entry.Transaction.Inputs) _spenders.Add(input.Spends, entry);
         _byFeeRate.Add(entry);
         _outputs.Add(entry);
@@ -211,6 +216,8 @@ internal sealed class TransactionPool(long maxBytes)
             }
         }
 
+        if (FindChanger(entry.Changes) is { } changer && replaced?.Contains(changer) != true)
+            return PoolRefusal.Of(SubmitOutcome.Conflict, $"it sets the signers of {entry.Changes}, as {changer.Id} does");
         return replaced is null && FindClaimant(entry.Claim) is { } first
             ? PoolRefusal.Of(SubmitOutcome.Conflict, $"it claims the name {Mark.ToText(entry.Claim!.Name)}, which {first.Id} claims")
             : null;
@@ -255,6 +262,7 @@ internal sealed class TransactionPool(long maxBytes)
         Unlink(entry);
         _entries.Remove(entry.Id);
         if (entry.Claim is { } claim) _claimants.Remove(claim);
+        if (entry.Changes is { } address) _changers.Remove(address);
         foreach (var input in entry.Transaction.Inputs) _spenders.Remove(input.Spends);
         _byFeeRate.Remove(entry);
         _outputs.Remove(entry);
@@ -383,6 +391,11 @@ internal sealed class PooledTransaction(Transaction transaction, ulong fee, Date
 
     /// <summary>Its claim; null if it has no mark.</summary>
     public PayerClaim? Claim { get; init; }
+
+    /// <summary>The address whose signers it sets; null if it has no record.</summary>
+    public Hash256? Changes => SignerRecord.IsIn(transaction) ? Claim?.Payer : null;
+
+    public VerifiedSigners Signers { get; init; }
 
     public Hash256 Id => transaction.Id;
 

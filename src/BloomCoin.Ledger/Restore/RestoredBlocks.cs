@@ -70,6 +70,8 @@ internal sealed class RestoredBlocks(ChainStorage storage, ChainParameters param
             return progress with { Fault = $"the history or a balance at height {wrong} does not follow from the blocks" };
         if (await storage.Audit.CompareClaims(blocks, cancellation) is { } unclaimed)
             return progress with { Fault = $"a claim of block {unclaimed} is missing" };
+        if (await storage.Audit.CompareSignerRecords(blocks, parameters.Rules, cancellation) is { } changed)
+            return progress with { Fault = $"the signers at height {changed} do not follow from the blocks" };
 
         var (coins, last) = (CoinChanges.Of(blocks), blocks[^1]);
         return new AuditProgress(last.Height, last.Hash, progress.Outputs + coins.Made.Count, progress.Spent + CountSpent(coins), null)
@@ -131,7 +133,7 @@ internal sealed class RestoredBlocks(ChainStorage storage, ChainParameters param
         var run = await branch.Extend(candidates, parameters, DateTimeOffset.MaxValue, _core);
         if (await run.Signatures.Verify(new VerifiedTransactions(), _core)) return (run.Blocks, run.Violation);
         var invalid = Array.FindIndex(candidates, candidate => !candidate.IsSigned);
-        return ([.. run.Blocks.Take(invalid)], candidates[invalid].Violation);
+        return ([.. run.Blocks.Take(invalid)], candidates[invalid].Violation ?? candidates[invalid].Refuted?.ToViolation());
     }
 
     /// <summary>Returns whether the writer drops a block of other sealers than the definition has, because it is not final.</summary>

@@ -115,7 +115,7 @@ internal static class RestoredSchema
     private static readonly SqlDialect Dialect = SqlDialect.PostgreSql;
 
     /// <summary>The components whose scripts make tables, in their order.</summary>
-    private static readonly string[] Components = ["chain", "orleans", "cluster", "compact", "claims"];
+    private static readonly string[] Components = ["chain", "orleans", "cluster", "compact", "claims", "signers"];
 
     /// <summary>Does nothing unless the database is restored. Runs before a migration, which would fire the backup's triggers.</summary>
     /// <param name="source">The database.</param>

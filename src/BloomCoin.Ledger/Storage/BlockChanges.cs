@@ -87,12 +87,16 @@ internal sealed class CoinChanges
 {
     private readonly OrderedDictionary<OutPoint, StoredCoin> _made = [];
     private readonly List<(OutPoint Output, int Height)> _spent = [];
+    private readonly List<SignerRow> _signers = [];
 
     /// <summary>Outputs that the blocks create, in their order.</summary>
     public IReadOnlyDictionary<OutPoint, StoredCoin> Made => _made;
 
     /// <summary>Outputs of earlier blocks that these blocks spend, with the height of the spending block.</summary>
     public IReadOnlyList<(OutPoint Output, int Height)> Spent => _spent;
+
+    /// <summary>The records of signers in the blocks.</summary>
+    public IReadOnlyList<SignerRow> Signers => _signers;
 
     /// <summary>Collects the changes of several blocks.</summary>
     public static CoinChanges Of(IReadOnlyList<StoredBlock> blocks)
@@ -106,6 +110,7 @@ internal sealed class CoinChanges
     /// <summary>Adds the transactions of the next block.</summary>
     public void Add(IReadOnlyList<Transaction> transactions, int height)
     {
+        _signers.AddRange(SignerRow.Of(transactions, height));
         foreach (var transaction in transactions)
         {
             if (!transaction.CreatesCoins)

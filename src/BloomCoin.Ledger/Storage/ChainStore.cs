@@ -278,9 +278,11 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore, IDatabaseS
         Hash256 address, Unspent? after, int count, CancellationToken cancellation = default);
 
     public Task<AddressPayments> ReadHistory(
-        Hash256 address, TransactionPlace? before, int count, CancellationToken cancellation = default) => ReadSnapshot(
-        async db => new AddressPayments((await ReachOf(db)).Height, await ReadHistory(db, address, before ?? new(int.MaxValue, 0), count)),
-        cancellation);
+        Hash256 address, TransactionPlace? before, int count, CancellationToken cancellation = default) => ReadSnapshot(async db =>
+    {
+        var (reach, page) = (await ReachOf(db), await ReadHistory(db, address, before ?? new(int.MaxValue, 0), count));
+        return new AddressPayments(reach.Height, await WithRecords(db, address, reach.Last, page));
+    }, cancellation);
 
     public abstract Task<IReadOnlyList<BlockPayment>> ReadPayments(int start, int count, int perBlock, CancellationToken cancellation = default);
 
@@ -386,6 +388,7 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore, IDatabaseS
         var fork = await ForkOf(db, tip.Hash);
         await db.Execute(NoteUndone, ("@height", fork));
         await UndoCoins(db, fork);
+        await db.Execute(CutRecords, ("@height", fork));
         await db.Execute(ReplaceBest, ("@hash", tip.Hash.ToArray()));
         await db.Execute(CutBest, ("@height", tip.Height));
         await db.Execute(CrossOffBest, ("@height", fork));

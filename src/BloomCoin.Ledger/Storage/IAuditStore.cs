@@ -1,6 +1,7 @@
 using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
+using BloomCoin.Chain.Rules;
 
 namespace BloomCoin.Ledger.Storage;
 
@@ -41,6 +42,9 @@ internal interface IAuditStore
 
     /// <summary>Returns the height of the first of these blocks of which the store lacks a claim; null if it has all.</summary>
     Task<int?> CompareClaims(IReadOnlyList<StoredBlock> blocks, CancellationToken cancellation);
+
+    /// <summary>Returns the first height at which the stored records of signers are not those of consecutive blocks; else null.</summary>
+    Task<int?> CompareSignerRecords(IReadOnlyList<StoredBlock> blocks, IRuleSet rules, CancellationToken cancellation);
 
     /// <summary>Counts all outputs. It reads every one.</summary>
     Task<Census> TakeCensus(CancellationToken cancellation);

@@ -23,6 +23,16 @@ public interface ICoinStore
     Task<IReadOnlyList<StoredClaim>> FindClaimants(IReadOnlyList<PayerClaim> claims, CancellationToken cancellation = default);
 
     /// <summary>
+    /// Returns the last record of signers up to a height, for each address that has one. <see cref="SignerLookUp"/> says which of them count.
+    /// </summary>
+    /// <param name="addresses">The addresses. Those that have never had a record cost no query.</param>
+    /// <param name="height">The height.</param>
+    /// <param name="block">The hash of the best chain's block at that height. Zero costs a query.</param>
+    /// <param name="cancellation">Ends the query.</param>
+    Task<IReadOnlyDictionary<Hash256, SignerChange>> ReadSignerRecords(
+        IReadOnlyCollection<Hash256> addresses, int height, Hash256 block, CancellationToken cancellation = default);
+
+    /// <summary>
     /// Returns the oldest output that an address could spend after a final height (spec/chain 4.5). Reads all its unspent outputs.
     /// Null if it had none, or if it may have spent any since.
     /// </summary>

@@ -41,6 +41,7 @@ public static class DefinitionCheck
                 || entry.FeeRate != network.Changes.First(own => own.Height == entry.Height).FeeRate);
         if (other is not null) return $"the reward or the fee rate of its entry for height {other.Height}";
         if (file.ClaimsFrom is { } from && !(network.ClaimsFrom <= from)) return $"claims in its entry for height {from}";
+        if (file.SignersFrom is { } first && !(network.SignersFrom <= first)) return $"signers in its entry for height {first}";
 
         // A file that is merely older than an amendment has the members of its time.
         var written = network.Amendments.LastOrDefault(

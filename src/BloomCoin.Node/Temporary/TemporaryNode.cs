@@ -106,6 +106,7 @@ internal sealed class TemporaryNode : IDisposable
         {
             Quorum = 1,
             HasClaims = true,
+            HasSigners = true,
             Reward = 0,
             Allocations = [new TransactionOutput(Funds, funded.Address)],
             IdleTime = NetworkDefinition.MaxIdleTime,

@@ -64,6 +64,7 @@ internal static class AddressHistory
                     Other = row.Other?.ToString(),
                     AndOthers = row.HasOthers ? true : null,
                     Final = row.Place.Height <= final,
+                    Signers = SignersFacts.Of(row.Signers, row.Place.Height),
                 };
             TransactionOutput[] own = [.. outputs[row.Txid]];
             return own.Length == 0 ? facts : facts.WithPayments(address, TransactionConversion.Convert(own, payers: []));

@@ -20,7 +20,7 @@ internal static class ApiSchemas
         [(typeof(SearchFacts), "kind")] = ["block", "transaction", "address", "peer"],
         [(typeof(HealthFacts), "status")] = ["Healthy", "Degraded", "Unhealthy"],
         [(typeof(SubmissionFacts), "outcome")] = Enum.GetNames<SubmitOutcome>(),
-        [(typeof(SubmissionFacts), RefusalCause.Field)] = [RefusalCause.MissingInput],
+        [(typeof(SubmissionFacts), RefusalCause.Field)] = [RefusalCause.MissingInput, RefusalCause.WrongSigners],
     };
 
     /// <summary>The operations that answer a matching If-None-Match with 304.</summary>
@@ -103,9 +103,10 @@ internal static class ApiSchemas
     private static OpenApiSchema DescribeCause() => new()
     {
         Type = JsonSchemaType.String,
-        Enum = List([RefusalCause.Busy, RefusalCause.MissingInput]),
+        Enum = List([RefusalCause.Busy, RefusalCause.MissingInput, RefusalCause.WrongSigners]),
         Description = "Why you may repeat the request. `busy`: the node has not carried it out. `missing_input`: the transaction spends "
-            + "an output that this node does not know; submit its parent, or repeat it.",
+            + "an output that this node does not know; submit its parent, or repeat it. `wrong_signers`: the payer has other "
+            + "signers on this node; look them up, and sign again.",
     };
 
     /// <summary>Adds the members of <see cref="ProblemFacts"/> that routes send as extensions of the problem details.</summary>

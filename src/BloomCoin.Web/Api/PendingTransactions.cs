@@ -63,7 +63,8 @@ internal sealed class PendingTransactions(IBloomClient node, TimeProvider time) 
             var answer = await node.Mempool.Find(unknown, MaxBytes, cancellation);
             var added = answer.Found.Split().Select(bytes => Transaction.TryParse(bytes, out var transaction, out _) ? transaction : null).OfType<Transaction>().ToArray();
             var facts = await SpentOutputs.Describe(node, added, cancellation);
-            for (var i = 0; i < facts.Count; i++) known[added[i].Id] = new PendingTransaction(added[i].Id, facts[i], "");
+            for (var i = 0; i < facts.Count; i++)
+                known[added[i].Id] = new PendingTransaction(added[i].Id, facts[i], "") { Signers = SignerRecord.Read(added[i]) };
         }
 
         var contested = entries.Length == 0 ? [] : await node.Mempool.FindContested(Array.ConvertAll(entries, entry => entry.Txid), cancellation);
@@ -80,6 +81,9 @@ internal sealed record PendingTransaction(Hash256 Txid, TransactionFacts Facts, 
 {
     /// <summary>True if it can still be lost; otherwise null.</summary>
     public bool? Contested { get; init; }
+
+    /// <summary>The signers that it sets for the owner of its first input; null if it sets none.</summary>
+    public SignerSet? Signers { get; init; }
 
     public IEnumerable<PaymentFacts> Payments =>
         Facts.Outputs.Where(output => !output.Change && output.Amount > 0).Select(output => new PaymentFacts(Facts.Txid, output.Address, output.Amount, null, Received)
@@ -102,6 +106,7 @@ internal sealed record PendingTransaction(Hash256 Txid, TransactionFacts Facts, 
             Contested = Contested,
             Other = others.FirstOrDefault(),
             AndOthers = others.Length > 1 ? true : null,
+            Signers = Signers is not null && Facts.Inputs[0].Address == address ? SignersFacts.Of(Signers) : null,
         }.WithPayments(address, Facts.Outputs);
     }
 }

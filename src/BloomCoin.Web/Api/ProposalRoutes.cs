@@ -162,6 +162,7 @@ internal static class ProposalRoutes
             Reward = change.Reward,
             FeeRate = change.FeeRate,
             Claims = change.AddsClaims ? true : null,
+            Signers = change.AddsSigners ? true : null,
         };
         return new ProposalFacts(amendment.Id.ToString(), facts, UtcTime.Format(amendment.End), ToText(proposal.Keys)!, needed);
 
@@ -178,6 +179,7 @@ internal static class ProposalRoutes
             Members = ReadKeys(change.Members, "members"),
             MakesPublic = change.Public == true,
             AddsClaims = change.Claims == true,
+            AddsSigners = change.Signers == true,
             Reward = change.Reward,
             FeeRate = change.FeeRate,
         };

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Net;
 using BloomCoin.Chain;
 using BloomCoin.Cli.Http;
+using BloomCoin.Cli.Commands.Network;
 using BloomCoin.Cli.Terminal;
 
 namespace BloomCoin.Cli.Commands.Accounts;
@@ -85,6 +86,7 @@ public static class BalanceText
         if (facts.Available is { } available) sheet.Add("available", sheet.Coins(available));
         if (facts.Waiting is { } waiting) sheet.Add("waiting", sheet.Coins(waiting));
         sheet.Add("outputs", $"{facts.Outputs}");
+        facts.Signers?.WriteTo(sheet, "signers", FormattableString.Invariant($"since block {facts.Signers.Height}"));
         foreach (var unspent in facts.Unspent ?? []) unspent.WriteTo(sheet);
     }
 

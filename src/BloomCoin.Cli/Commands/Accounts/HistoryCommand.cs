@@ -3,6 +3,7 @@ using BloomCoin.Cli.Commands.Network;
 using BloomCoin.Cli.Commands.Peers;
 using BloomCoin.Cli.Commands.Queries;
 using BloomCoin.Cli.Http;
+using BloomCoin.Cli.Commands.Network;
 using BloomCoin.Cli.Terminal;
 using BloomCoin.Keys;
 using static System.FormattableString;
@@ -104,6 +105,8 @@ public static class HistoryCommand
         }
 
         sheet.Add(table);
+        foreach (var row in page.Transactions)
+            row.Signers?.WriteTo(sheet, "signers", row.Height is { } height ? Invariant($"set in block {height}") : "set by a pending transaction");
     }
 
     private static string? Describe(IReadOnlyList<string>? references) => references switch

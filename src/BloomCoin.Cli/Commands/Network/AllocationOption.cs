@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 using BloomCoin.Chain;
 using BloomCoin.Cli.Commands.Accounts;
 using BloomCoin.Cli.Commands.Peers;
@@ -14,11 +15,14 @@ internal sealed class AllocationOption : Option<string[]>
         : base("--allocate")
     {
         Description = "Coins that an address owns from the start, or a table with the columns address and amount, saved as CSV. "
-            + "Repeat the option to name several.";
+            + "Repeat the option to name several. 2:KEY,KEY,KEY=AMOUNT gives them to a new address for which two of these keys sign.";
         HelpName = "ADDRESS=AMOUNT|FILE";
     }
 
     public ColumnOptions Columns { get; } = new();
+
+    /// <summary>The signers that <see cref="Read"/> has found, by their addresses.</summary>
+    public Dictionary<Hash256, SignerSet> FirstSigners { get; } = [];
 
     /// <summary>
     /// Reads the values, and prints how each table was understood. Returns null after it has printed what is wrong with one.
@@ -30,13 +34,44 @@ internal sealed class AllocationOption : Option<string[]>
         foreach (var value in parsed.GetValue(this) ?? [])
         {
             var read = value.Split('=') is [var owner, var amount] && !File.Exists(value)
-                ? ReadPair(context, owner, amount)
+                ? (owner.Contains(':', StringComparison.Ordinal) ? ReadShared(context, owner, amount) : ReadPair(context, owner, amount))
                 : ReadTable(context, value, symbol, Columns.Read(parsed));
             if (read is null) return null;
             allocations.AddRange(read.Select(payee => new TransactionOutput(payee.Amount, payee.Address)));
         }
 
         return allocations;
+    }
+
+    /// <summary>Splits the amount, because a payment needs one output for each signature, and an output has a largest amount.</summary>
+    private Payee[]? ReadShared(CommandContext context, string owner, string amount)
+    {
+        var (signers, fault) = ReadSigners(owner);
+        if (signers is null || !Amount.TryParse(amount, out var units) || units < (ulong)signers.Threshold || units > NetworkDefinition.MaxAllocated)
+        {
+            fault ??= $"{amount} is not an amount from one unit for each signature to {Amount.Format(NetworkDefinition.MaxAllocated)}";
+            context.End(ExitCode.Unusable, $"--allocate {owner}={amount}: {fault}");
+            return null;
+        }
+
+        var address = signers.DeriveAddress();
+        FirstSigners[address] = signers;
+        var count = Math.Max((ulong)signers.Threshold, (units + Constants.MaxAmount - 1) / Constants.MaxAmount);
+        return [.. Enumerable.Range(0, (int)count).Select(i => new Payee(address, (units + (ulong)i) / count))];
+    }
+
+    private static (SignerSet? Signers, string? Fault) ReadSigners(string text)
+    {
+        if (text.Split(':') is not [var number, var list] || !int.TryParse(number, CultureInfo.InvariantCulture, out var threshold))
+            return (null, "signers have the form THRESHOLD:KEY,KEY,KEY");
+        var keys = new List<Hash256>();
+        foreach (var one in list.Split(','))
+        {
+            if (!AddressText.TryParsePayee(one, out var key, out var wrong)) return (null, $"{one} {wrong}");
+            keys.Add(key);
+        }
+
+        return SignerSet.TryCreate(threshold, keys, out var signers, out var fault) ? (signers, null) : (null, fault);
     }
 
     private static Payee[]? ReadPair(CommandContext context, string owner, string amount)

@@ -58,7 +58,7 @@ internal static class ChangeNetwork
         {
             if (members.AreGiven(result)) return;
             if (!options.AreGiven(result) && result.GetResult(parent) is null)
-                result.AddError("say what changes, with --add, --remove, --quorum, --claims, --reward or --fee-rate");
+                result.AddError("say what changes, with --add, --remove, --quorum, --claims, --signers, --reward or --fee-rate");
             if (result.GetValue(parent) is not { } hash) return;
             if (!Hash256.TryParse(hash, out _)) result.AddError($"--parent {hash} is not a block hash of 64 hexadecimal digits");
             if (result.GetResult(notice) is not null) result.AddError("--parent says where the change begins, so --after cannot");
@@ -141,6 +141,7 @@ internal static class ChangeNetwork
             if (change.Reward is { } reward) sheet.Add("reward", $"{sheet.Coins(reward)} a block");
             if (change.FeeRate is not null) NetworkText.WriteFeeRate(change.FeeRate, facts.Symbol, sheet);
             if (facts.ClaimsFrom == height) sheet.Add("claims", NetworkText.Claims);
+            if (facts.SignersFrom == height) sheet.Add("signers", NetworkText.Signers);
             if (advice is not null) sheet.AddLine($"{Environment.NewLine}{advice}");
             if (blocks is null)
             {

@@ -4,7 +4,7 @@ using BloomCoin.Chain;
 
 namespace BloomCoin.Cli.Commands.Network;
 
-/// <summary>The options of bloom network propose and change for the sealers, the quorum, the reward, the fee rate and claims.</summary>
+/// <summary>The options of bloom network propose and change for the sealers, the quorum, the reward, the fee rate and the rules.</summary>
 internal sealed class ChangeOptions
 {
     private readonly Option<string[]> _added = new("--add")
@@ -29,6 +29,12 @@ internal sealed class ChangeOptions
             + "Upgrade all nodes first: earlier versions cannot follow afterwards.",
     };
 
+    private readonly Option<bool> _signers = new("--signers")
+    {
+        Description = "Lets an address replace its key, or have several signers. Includes --claims. "
+            + "Upgrade all nodes first: earlier versions cannot follow afterwards.",
+    };
+
     /// <summary>Adds the options to a command.</summary>
     public ChangeOptions(Command command, string aboutQuorum)
     {
@@ -36,7 +42,7 @@ internal sealed class ChangeOptions
         foreach (var option in All) command.Add(option);
     }
 
-    private Option[] All => [_added, _removed, _quorum, _reward, _feeRate, _claims];
+    private Option[] All => [_added, _removed, _quorum, _reward, _feeRate, _claims, _signers];
 
     public static Option<ulong?> AmountOption(string name, string description) =>
         new(name) { Description = description, HelpName = "AMOUNT", CustomParser = AmountParser.Parse };
@@ -67,6 +73,8 @@ internal sealed class ChangeOptions
     {
         if (parsed.GetValue(_claims) && network.ClaimsFrom is { } from)
             return (null, FormattableString.Invariant($"{_claims.Name} changes nothing: the network has that rule from height {from} on"));
+        if (parsed.GetValue(_signers) && network.SignersFrom is { } first)
+            return (null, FormattableString.Invariant($"{_signers.Name} changes nothing: the network has that rule from height {first} on"));
         var sealers = network.SealersAt(int.MaxValue).ToList();
         foreach (var key in parsed.GetValue(_removed) ?? [])
         {
@@ -85,7 +93,8 @@ internal sealed class ChangeOptions
             Quorum = parsed.GetValue(_quorum) ?? Handover.QuorumFor(network, sealers.Count),
             Reward = parsed.GetValue(_reward),
             FeeRate = parsed.GetValue(_feeRate),
-            AddsClaims = parsed.GetValue(_claims),
+            AddsClaims = parsed.GetValue(_claims) || (parsed.GetValue(_signers) && network.ClaimsFrom is null),
+            AddsSigners = parsed.GetValue(_signers),
         };
         return (change, null);
     }

@@ -105,6 +105,7 @@ public static class NetworkCommand
             new NewCoins(parsed.GetValue(coins) ?? 0, allocations, parsed.GetValue(reward), parsed.GetValue(idleTime), SymbolOf(parsed))
             {
                 FeeRate = parsed.GetValue(feeRate),
+                FirstSigners = allocate.FirstSigners,
             }));
         return command;
 

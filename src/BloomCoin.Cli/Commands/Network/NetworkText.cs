@@ -10,6 +10,8 @@ public static class NetworkText
 {
     internal const string Claims = "the network accepts each id of a payer only once";
 
+    internal const string Signers = "an address can replace its key, or have several signers";
+
     public static void WriteTo(this NetworkFacts facts, FactSheet sheet)
     {
         sheet.Add("network", facts.Name);
@@ -23,8 +25,11 @@ public static class NetworkText
         else WriteHalvings(facts, sheet);
         if (facts.Sealers is not null) WriteFeeRate(facts.FeeRate, facts.Symbol, sheet);
         if (facts.ClaimsFrom is { } from) sheet.Add("claims", from == 1 ? Claims : Invariant($"{Claims}, from height {from} on"));
+        if (facts.SignersFrom is { } first) sheet.Add("signers", first == 1 ? Signers : Invariant($"{Signers}, from height {first} on"));
         if (facts.IdleTime is { } idle) sheet.Add("idle_time", $"{idle} s between blocks while there is nothing to confirm");
         foreach (var allocation in facts.Allocations ?? []) sheet.Add("allocation", $"{sheet.Address(allocation.Address)} {Amount.Format(allocation.Amount)} {facts.Symbol}");
+        foreach (var shared in (facts.Allocations ?? []).Where(allocation => allocation.Signers is not null).DistinctBy(one => one.Address))
+            shared.Signers!.WriteTo(sheet, "shared", $"sign for {sheet.Address(shared.Address)} at first");
         var before = facts.Sealers;
         foreach (var change in facts.Changes)
         {
@@ -40,6 +45,17 @@ public static class NetworkText
         foreach (var seed in facts.Seeds) sheet.Add("seed", seed);
         if (facts.Name == ChainParameters.Devnet.Name) sheet.Add("note", "everybody has this sealer's key: bloom keygen FILE --devnet writes it");
     }
+
+    /// <summary>Writes the keys that sign for an address.</summary>
+    internal static void WriteTo(this SignersFacts facts, FactSheet sheet, string name, string remark)
+    {
+        sheet.Add(name, $"{facts.Describe()} {remark}");
+        foreach (var key in facts.Keys) sheet.Add("  key", sheet.Address(key));
+    }
+
+    /// <summary>Returns for example "2 of 3 keys".</summary>
+    internal static string Describe(this SignersFacts facts) =>
+        Invariant($"{facts.Threshold} of {facts.Keys.Count} {(facts.Keys.Count == 1 ? "key" : "keys")}");
 
     /// <summary>Returns the pace of a network's blocks.</summary>
     internal static BlockPace GetPace(this NetworkFacts facts) => new(facts.BlockTime, facts.MinBlockTimeMs, facts.IdleTime);

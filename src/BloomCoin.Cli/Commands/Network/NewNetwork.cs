@@ -25,6 +25,9 @@ internal sealed record NewCoins(ulong Treasury, IReadOnlyList<TransactionOutput>
     /// <summary>The least fee in units a byte; null for none.</summary>
     public ulong? FeeRate { get; init; }
 
+    /// <summary>The signers of the allocations that have some.</summary>
+    public IReadOnlyDictionary<Hash256, SignerSet> FirstSigners { get; init; } = new Dictionary<Hash256, SignerSet>();
+
     /// <summary>Returns a definition with these coins.</summary>
     /// <param name="definition">The definition without them.</param>
     /// <param name="treasury">The owner of <see cref="Treasury"/>.</param>
@@ -37,6 +40,7 @@ internal sealed record NewCoins(ulong Treasury, IReadOnlyList<TransactionOutput>
         {
             Reward = Reward ?? (all.Count == 0 ? null : 0),
             Allocations = all,
+            FirstSigners = FirstSigners,
             IdleTime = IdleTime == TimeSpan.Zero ? null : (uint?)IdleTime?.TotalSeconds ?? usual,
             Symbol = Symbol,
             FeeRate = FeeRate,
@@ -99,6 +103,7 @@ internal static class NewNetwork
             {
                 Quorum = quorum,
                 HasClaims = true,
+                HasSigners = true,
                 Members = members,
                 MinBlockTimeMs = (uint?)minBlockTime?.TotalMilliseconds,
             };

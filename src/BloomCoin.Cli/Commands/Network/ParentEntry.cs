@@ -58,7 +58,7 @@ internal sealed class ParentEntry(NodeBranch branch, NetworkDefinition file, Net
         ListChanges(network).LastOrDefault(one => one.Height <= height);
 
     /// <summary>Returns whether an entry changes something beside the sealers and their votes.</summary>
-    private static bool ChangesMore(SealerChange entry) => entry is not { Reward: null, FeeRate: null, AddsClaims: false };
+    private static bool ChangesMore(SealerChange entry) => entry is not { Reward: null, FeeRate: null, AddsClaims: false, AddsSigners: false };
 
     /// <summary>Lets the sealers and the quorum from before a height stay until a later one. Other changes do not move.</summary>
     private static NetworkDefinition Postpone(NetworkDefinition network, int from, int to)
@@ -81,13 +81,14 @@ internal sealed class ParentEntry(NodeBranch branch, NetworkDefinition file, Net
     {
         var same = file.Changes.FirstOrDefault(one => one.Height == change.Height);
         var later = file.Changes.Where(one => one.Height > change.Height && ChangesMore(one)).Select(one =>
-            new SealerChange(one.Height, change.Sealers) { Reward = one.Reward, FeeRate = one.FeeRate, AddsClaims = one.AddsClaims });
+            one with { Sealers = change.Sealers, Quorum = null, Parent = null, IsAmendment = false });
         var imposed = change with
         {
             Quorum = change.Quorum ?? file.QuorumAt(int.MaxValue),
             Reward = change.Reward ?? same?.Reward,
             FeeRate = change.FeeRate ?? same?.FeeRate,
             AddsClaims = change.AddsClaims || same?.AddsClaims == true,
+            AddsSigners = change.AddsSigners || same?.AddsSigners == true,
         };
         return file with { Changes = [.. file.Changes.Where(one => one.Height < change.Height), imposed, .. later] };
     }

@@ -25,8 +25,8 @@ internal static class ProposalCommands
         command.Validators.Add(result =>
         {
             if (!options.AreGiven(result) && !members.AreGiven(result))
-                result.AddError(
-                    "say what changes, with --add, --remove, --quorum, --add-member, --remove-member, --claims, --reward or --fee-rate");
+                result.AddError("say what changes, with --add, --remove, --quorum, --add-member, --remove-member, "
+                    + "--claims, --signers, --reward or --fee-rate");
         });
         command.SetAction((parsed, cancellation) => NodeCommand.Run(context, node, parsed, async api =>
         {
@@ -49,6 +49,7 @@ internal static class ProposalCommands
                 Reward = entry.Reward,
                 FeeRate = entry.FeeRate,
                 AddsClaims = entry.AddsClaims,
+                AddsSigners = entry.AddsSigners,
             };
             return await session.Propose(change, parsed.GetValue(yes), options.HasQuorum(parsed));
         }, cancellation));

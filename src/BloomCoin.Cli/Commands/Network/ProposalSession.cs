@@ -99,6 +99,7 @@ internal sealed class ProposalSession(
             Reward = change.Reward,
             FeeRate = change.FeeRate,
             Claims = change.AddsClaims ? true : null,
+            Signers = change.AddsSigners ? true : null,
         };
         if (!insists && !hasChosenQuorum && ListAfter(facts) is var after && after.MayLie < Present.MayLie)
         {
@@ -233,6 +234,7 @@ internal sealed class ProposalSession(
         if (change.Reward is { } reward) sheet.Add("reward", $"{sheet.Coins(reward)} a block");
         if (change.FeeRate is not null) NetworkText.WriteFeeRate(change.FeeRate, network.Symbol, sheet);
         if (change.Claims == true) sheet.Add("claims", $"{NetworkText.Claims}. Nodes of earlier versions cannot follow afterwards");
+        if (change.Signers == true) sheet.Add("signers", $"{NetworkText.Signers}. Nodes of earlier versions cannot follow afterwards");
     }
 
     private void WriteApprovals(ProposalFacts proposal, FactSheet sheet)

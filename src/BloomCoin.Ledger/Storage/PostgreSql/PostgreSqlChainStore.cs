@@ -181,6 +181,7 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source) : Cha
         long epoch, ChainTip? expected, IReadOnlyList<StoredBlock> blocks, CancellationToken cancellation = default)
     {
         Placement.RequireChain(expected, blocks);
+        SignerFilter.Follow(blocks);
         return Read(async db =>
         {
             var last = blocks[^1];
@@ -420,6 +421,7 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source) : Cha
     private static void AddCoins(NpgsqlBatch batch, CoinChanges changes)
     {
         if (changes.Made.Count > 0) AddMade(batch, changes.Made);
+        AddRecords(batch, changes.Signers);
         if (changes.Spent.Select(spent => spent.Output).ToList() is not { Count: > 0 } outputs) return;
         Add(batch, $"WITH spent AS ({PostgreSqlLayout.SpendCoins} RETURNING 1) SELECT 1 / CAST(count(*) = @count AS integer) FROM spent",
             ("txids", Txids(outputs)), ("positions", Positions(outputs)), ("count", outputs.Count),

@@ -168,7 +168,7 @@ internal static class PostgreSqlLayout
         """;
 
     /// <summary>The amount, address, height, is_coinbase and spent_height of the output (a.txid, a.position).</summary>
-    private const string Find = $"""
+    public const string Find = $"""
         SELECT c.amount, w.address, m.height, m.is_coinbase, c.spent_height
         FROM maker m CROSS JOIN LATERAL (SELECT * FROM output WHERE id = (m.id << 20) + a.position OFFSET 0) c
         CROSS JOIN LATERAL (SELECT address FROM owner WHERE id = c.owner_id OFFSET 0) w

@@ -186,6 +186,7 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
         long epoch, ChainTip? expected, IReadOnlyList<StoredBlock> blocks, CancellationToken cancellation = default)
     {
         Placement.RequireChain(expected, blocks);
+        SignerFilter.Follow(blocks);
         return WriteBlocks(async db =>
         {
             var last = blocks[^1];

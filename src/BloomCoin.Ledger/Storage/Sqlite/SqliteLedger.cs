@@ -75,6 +75,8 @@ internal sealed class SqliteLedger(StoreSession db) : IDisposable
             var id = insert.With(output.Index).With(output.TxId).With(spentHeight).With(OwnerOf(coin.Address)).With((long)coin.Amount).With(coin.Height).With(coin.IsCoinbase).Insert();
             if (output.Index == 0) _firstOutputs[output.TxId] = id;
         }
+
+        SqliteSigners.Write(db, this, changes.Signers);
     }
 
     /// <inheritdoc cref="Derive" path="/param"/>

@@ -81,6 +81,13 @@ internal class MemoryStore(Database database) : IChainStore, ICoinStore, IVoteSt
             return claims.Select(claim => rows[claim].FirstOrDefault());
         });
 
+    public Task<IReadOnlyDictionary<Hash256, SignerChange>> ReadSignerRecords(
+        IReadOnlyCollection<Hash256> addresses, int height, Hash256 block, CancellationToken cancellation = default) =>
+        Call<IReadOnlyDictionary<Hash256, SignerChange>>(() => State.Best.Take(height + 1)
+            .SelectMany(one => SignerRow.Of(one.Stored.Transactions, one.Stored.Height))
+            .GroupBy(row => State.Tip!.Coins[row.FirstInput].Coin.Address, row => new SignerChange(row.Place.Height, row.Signers))
+            .Where(records => addresses.Contains(records.Key)).ToDictionary(records => records.Key, records => records.Last()));
+
     public Task<ChainFence> TakeOver(CancellationToken cancellation = default) =>
         Call(() => (State = State with { Epoch = State.Epoch + 1 }).Fence);
 

@@ -1,0 +1,27 @@
+using BloomCoin.Chain;
+using BloomCoin.Chain.Rules;
+
+namespace BloomCoin.Ledger.Pool;
+
+/// <summary>For whom a pending transaction is signed, and by which keys. It shows without a verification whether other signers accept it.</summary>
+/// <param name="Owners">The owner of each input; only one if all are the same.</param>
+/// <param name="Keys">The <see cref="SignerRules.LabelledKeys"/> by which its signatures are valid.</param>
+internal readonly record struct VerifiedSigners(Hash256[] Owners, Hash256[] Keys)
+{
+    /// <summary>Returns those of an accepted candidate.</summary>
+    public static VerifiedSigners Of(CandidateTransaction candidate, BatchCoins coins)
+    {
+        Hash256[] owners = [.. candidate.Transaction!.Inputs.Select(input => coins.Find(input.Spends).Coin.Address)];
+        return new(owners.Length > 1 && !owners.AsSpan().ContainsAnyExcept(owners[0]) ? [owners[0]] : owners, candidate.LabelledKeys);
+    }
+
+    /// <summary>Returns whether the transaction is still signed under some signers, which must include those of <see cref="Owners"/>.</summary>
+    public bool Hold(Transaction transaction, IReadOnlyDictionary<Hash256, SignerChange> signers)
+    {
+        if (Keys.Length == 0 && !Owners.Any(signers.ContainsKey)) return true;
+        var (owners, claims) = (new Hash256?[transaction.Inputs.Count], new List<SignatureClaim>());
+        for (var i = 0; i < owners.Length; i++) owners[i] = Owners[Math.Min(i, Owners.Length - 1)];
+        return SignerRules.Check(transaction, owners, signers.GetValueOrDefault, claims) is null
+            && SignerRules.LabelledKeys(claims).AsSpan().SequenceEqual(Keys);
+    }
+}
