@@ -40,7 +40,7 @@ public sealed record NetworkChangeFacts
     public bool? Claims { get; init; }
 
     /// <summary>True if addresses can set their signers afterwards.</summary>
-    [JsonPropertyName("signers")]
+    [JsonPropertyName("signers"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? Signers { get; init; }
 }
 

@@ -87,13 +87,13 @@ public sealed class SignerSet : IEquatable<SignerSet>
     }
 
     /// <summary>
-    /// Returns the address to which a definition allocates the first coins of these signers (spec/networks 1.6). It is a point of the
-    /// curve, so wallets pay it, and a hash, so nobody has its private key. Takes several milliseconds.
+    /// Returns the address to which a definition allocates the first coins of these signers (spec/networks 1.6). It looks like a
+    /// key, so wallets pay it, and a hash, so nobody has its private key. Takes several milliseconds.
     /// </summary>
     public Hash256 DeriveAddress()
     {
         var hash = SHA256.HashData([.. "BloomCoin first signers"u8, .. ToBytes()]);
-        while (!Ed25519Point.IsKey(new Hash256(hash))) hash = SHA256.HashData(hash);
+        while (Ed25519Point.FindFault(new Hash256(hash)) is not null) hash = SHA256.HashData(hash);
         return new Hash256(hash);
     }
 

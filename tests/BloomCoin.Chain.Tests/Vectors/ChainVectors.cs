@@ -22,6 +22,9 @@ internal static class ChainVectors
     /// <summary>tests/vectors/claim-vectors.json: marks, and transactions that repeat a claim.</summary>
     public static readonly JsonElement Claims = JsonDocument.Parse(File.ReadAllBytes(PathOf("claim-vectors.json"))).RootElement;
 
+    /// <summary>tests/vectors/signer-vectors.json: spends under several signers, and records.</summary>
+    public static readonly JsonElement Signers = JsonDocument.Parse(File.ReadAllBytes(PathOf("signer-vectors.json"))).RootElement;
+
     public static JsonElement Section(string name) => Root.GetProperty(name);
 
     /// <summary>One row per entry, so that each is a test of its own.</summary>

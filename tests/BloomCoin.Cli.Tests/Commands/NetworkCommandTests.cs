@@ -98,7 +98,7 @@ public sealed class NetworkCommandTests : IDisposable
     {
         Assert.Equal(0, await _app.Run("network", "new", Folder, "--sealers", "1"));
         using var file = JsonDocument.Parse(await File.ReadAllBytesAsync(Path.Combine(Folder, "network.json")));
-        Assert.Equal(["name", "genesisTime", "blockTime", "sealers", "quorum", "claims"], file.RootElement.EnumerateObject()
+        Assert.Equal(["name", "genesisTime", "blockTime", "sealers", "quorum", "claims", "signers"], file.RootElement.EnumerateObject()
             .Select(field => field.Name));
     }
 

@@ -22,6 +22,11 @@ internal sealed class PoolScene(WriterScene chain, ChainParameters network)
 
     public int? FinalHeight { get; set; }
 
+    public WriterScene Chain => chain;
+
+    /// <summary>Whether the mempool gets the blocks from the writer, as on one silo. Otherwise it reads them from the store.</summary>
+    public bool GetsBlocks { get; set; }
+
     public WriterEpoch Epoch => Failing.Writers["mempool"];
 
     protected override IEnumerable<TransactionNews> Announcements => _announcements;
@@ -46,10 +51,21 @@ internal sealed class PoolScene(WriterScene chain, ChainParameters network)
         Failing.Around(Kept, chain.Storage.Writers);
         await Failing.TakeOver("mempool");
         var pool = ((ScheduledPool)Mempool).Pool = new Mempool(
-            this, Failing, this, chain.Coins, chain.Store, new LocalSignatureChecks(_meters), new VerifiedTransactions(), Network,
+            this, Failing, this, chain.Coins, chain.Store, new LocalSignatureChecks(_meters), chain.Writer.Verified, Network,
             new MempoolLimits(), new MempoolMetrics(_meters), Time, new Random(1), chain.Log);
         _ = pool.ShowMetrics();
+        chain.OnChange = change =>
+        {
+            if (GetsBlocks) pool.Enqueue(change);
+        };
         await Mempool.OnTip();
+    }
+
+    /// <summary>Replaces the writer and the mempool.</summary>
+    public async Task RestartAll()
+    {
+        await chain.Restart();
+        await Restart();
     }
 
     public ValueTask DisposeAsync()

@@ -98,6 +98,12 @@ public abstract class EditedBackupRules : IAsyncLifetime
     public Task A_backup_that_would_let_an_order_be_paid_twice_or_never_is_refused(string edit, string reason) =>
         AssertRefused(edit, reason);
 
+    [Theory]
+    [InlineData("DELETE FROM signer_record", "the signers at height 3 do not follow")]
+    [InlineData("UPDATE signer_record SET height = 2", "the signers at height 2 do not follow")]
+    [InlineData("INSERT INTO signer_record (address, height, position, signers) SELECT address, 9, 1, signers FROM signer_record", "outside")]
+    public Task A_backup_that_would_let_other_keys_sign_is_refused(string edit, string reason) => AssertRefused(edit, reason);
+
     [Fact]
     public Task No_object_of_the_schema_changes_an_answer() => AssertHarmless([.. ObjectEdits.Select(edit => new Statement(edit))]);
 

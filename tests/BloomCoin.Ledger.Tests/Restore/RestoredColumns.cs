@@ -15,6 +15,7 @@ internal static class RestoredColumns
         ("best_chain", Fate.Proved, "height header_id"),
         ("tip", Fate.Proved, "id hash height work indexed claimed"),
         ("claim", Fate.Proved, "name owner_id height position"),
+        ("signer_record", Fate.Proved, "address height position signers"),
         ("tip", Fate.Derived, "final_height"),
         ("tip", Fate.Note, "epoch revision"),
         ("coin", Fate.Proved, "txid position amount address height is_coinbase spent_height"),

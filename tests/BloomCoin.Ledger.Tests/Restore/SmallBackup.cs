@@ -16,7 +16,7 @@ namespace BloomCoin.Ledger.Tests.Restore;
 
 /// <summary>A store with a row in every table, and the answers that a node gives from it.</summary>
 /// <remarks>
-/// Block 2 carries an amendment, block 3 is final, and block 4 is prepared. A rival of block 4 was undone. The network later goes on from
+/// Block 2 carries an amendment, block 3 sets signers and is final, and block 4 is prepared. A rival of block 4 was undone. The network later goes on from
 /// that rival, so the store must take the true block although the backup had one with its hash. The saver has only its allocation,
 /// and the sealer only rewards, so no packed block repeats their addresses.
 /// </remarks>
@@ -32,6 +32,7 @@ internal sealed class SmallBackup
     {
         Quorum = 1,
         HasClaims = true,
+        HasSigners = true,
         Allocations = [new(1_000_000, Payer.Address), new(1_000, Saver.Address)],
     };
 
@@ -46,7 +47,7 @@ internal sealed class SmallBackup
         _chain.Add(Next(_chain[1], payment: null, carried: Propose(feeRate: 2)));
         _proof = AmendmentProof.Create(_chain[2].Block, _chain[2].Bytes.Span[..BlockHeader.Length], Sign(VoteKind.Commit, _chain[2]));
         _network.Adopt(_proof);
-        _chain.Add(Next(_chain[2], Pay(_chain[1].Transactions[^1])));
+        _chain.Add(Next(_chain[2], Pay(_chain[1].Transactions[^1], sets: new(1, [Payer.Address, Saver.Address]))));
         _chain.Add(Next(_chain[3], Pay(_chain[3].Transactions[^1])));
         _later = [Next(_chain[3], Pay(_chain[3].Transactions[^1], price: 8), seconds: 6)];
         _later.Add(Next(_later[0], Pay(_later[0].Transactions[^1])));
@@ -193,6 +194,7 @@ internal sealed class SmallBackup
                select new PayerClaim(payer.Address, Mark.ReadHalf(maker.Id.ToArray())),
         ];
         answers.AddRange(await coins.ReadClaims(claims), await coins.FindClaimants(claims));
+        answers.Add((await coins.ReadSignerRecords([.. claims.Select(claim => claim.Payer)], int.MaxValue, default)).ToList());
         foreach (var owned in transactions.SelectMany(one => one.Outputs).GroupBy(output => output.Address))
         {
             var address = owned.Key;
@@ -208,11 +210,12 @@ internal sealed class SmallBackup
 
     private static BlockId IdOf(StoredBlock block) => new(block.Height, block.Hash);
 
-    private static Transaction Pay(Transaction maker, ulong price = 7) => Payer.Key.Sign(Transaction.Create(
+    private static Transaction Pay(Transaction maker, ulong price = 7, SignerSet? sets = null) => Payer.Key.Sign(Transaction.Create(
         [new(new(maker.Id, (uint)ChangeOf(maker)), default)],
         [
             new Mark(Mark.ReadHalf(maker.Id.ToArray()), Digest: 1).ToOutput(),
-            new(maker.Outputs[ChangeOf(maker)].Amount - price, Payer.Address), new(price, Shop.Address),
+            new(maker.Outputs[ChangeOf(maker)].Amount - price, Payer.Address), .. sets is null ? [] : SignerRecord.Write(sets),
+            new(price, Shop.Address),
         ]));
 
     private static int ChangeOf(Transaction maker) => Mark.Of(maker) is null ? 0 : 1;

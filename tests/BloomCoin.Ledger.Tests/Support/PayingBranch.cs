@@ -31,6 +31,8 @@ internal sealed class PayingBranch
     /// <summary>The transactions of all blocks except the coinbases.</summary>
     public IEnumerable<Transaction> Payments => _blocks.SelectMany(block => block.Transactions.Skip(1));
 
+    public IEnumerable<Transaction> PaymentsAt(int height) => _blocks[height].Transactions.Skip(1);
+
     public Transaction Coinbase(int height) => _blocks[height].Transactions[0];
 
     /// <summary>A branch that shares this one's blocks up to a height, and whose later coinbases may pay another owner.</summary>

@@ -30,6 +30,9 @@ internal sealed class WriterScene : IAsyncDisposable
     /// <summary>The blocks that the writer published with new tips.</summary>
     public ConcurrentQueue<StoredBlock> Published { get; } = new();
 
+    /// <summary>Receives the changes of the tip.</summary>
+    public Action<TipChange>? OnChange { get; set; }
+
     public HeldCores Cores { get; } = new();
 
     public RecordingLog<ChainWriter> Log { get; } = new();
@@ -55,6 +58,7 @@ internal sealed class WriterScene : IAsyncDisposable
             store, coins, _parameters, new ChainMetrics(new TestMeters(), TimeProvider.System), new SealerKeys(null, TimeProvider.System), TimeProvider.System, Log, change =>
             {
                 foreach (var block in change.Blocks) Published.Enqueue(block);
+                OnChange?.Invoke(change);
                 return Task.CompletedTask;
             })
         {

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using BloomCoin.Cli.Commands.Network;
 using BloomCoin.Cli.Commands.Peers;
 using BloomCoin.Cli.Commands.Queries;
 using BloomCoin.Cli.Http;

@@ -12,7 +12,7 @@ public sealed partial class QueryPlanTests : IAsyncLifetime
 {
     /// <summary>Exceptions: a query for operators, fragments of other statements, and those for the table of a restore.</summary>
     private static readonly string[] Excused =
-        ["SumSupply", "Branch", "Ancestors", "IsOutput", "After", "CreateAudit", "InsertAudit", "UpdateAudit"];
+        ["SumSupply", "Branch", "Ancestors", "IsOutput", "After", "CreateAudit", "InsertAudit", "UpdateAudit", "SelectRecords", "InRange"];
 
     private static readonly Dictionary<string, string> Statements =
         new[] { typeof(ChainStore), typeof(SqliteChainStore), typeof(SqliteLedger), typeof(SqliteQueries), typeof(PackedBodies) }
@@ -78,7 +78,7 @@ public sealed partial class QueryPlanTests : IAsyncLifetime
 
     /// <summary>Matches a scan of a table that grows with the chain, by its name or by its alias in the statements.</summary>
     [GeneratedRegex(
-        @"^SCAN (header|body|best_chain|output|owner|entry|claim|h|b|c|f|p|w|y)\b",
+        @"^SCAN (header|body|best_chain|output|owner|entry|claim|signer_record|h|b|c|f|p|w|y)\b",
         RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: Timeout.Infinite)]
     private static partial Regex Whole();
 
