@@ -14,7 +14,8 @@ public sealed class SqliteChainStoreTests : ChainStoreRules
     protected override string History => "entry";
 
     protected override string RemoveClaims =>
-        "DELETE FROM schema_version WHERE component = 'chain' AND version = 14; CREATE INDEX output_owner ON output (owner_id)";
+        "DELETE FROM schema_version WHERE component = 'chain' AND version >= 14; DROP TABLE signer_record;"
+        + "CREATE INDEX output_owner ON output (owner_id)";
 
     protected override Task CreateEmpty()
     {
