@@ -34,7 +34,7 @@ public sealed class LedgerQuestionTests
         await using var cluster = await TestSilos.Prepare(1, checksSerializers: true, configure: silo => silo.Services
             .AddSingleton(_coins).AddSingleton(DispatchProxy.Create<IChainStore, SlowStore>()).AddSingleton(ChainParameters.Mainnet)
             .AddSingleton(DispatchProxy.Create<IVoteStore, SlowStore>()).AddSingleton<TimeProvider>(new FakeTimeProvider())
-            .AddSingleton(new LocalBalances(_coins, null!))
+            .AddSingleton(new LocalBalances(_coins, ChainParameters.Mainnet, null!))
             .UseTimeProviderForBackgroundAreas(TimeProvider.System)).WithPatientCalls().Start();
         var ledger = cluster.Client.GetGrain<ILedgerGrain>(0);
 
