@@ -17,7 +17,8 @@ public sealed partial class SpoiledAnswerTests(ProxiedNode node) : IClassFixture
     private const int MaxAnswers = 12;
 
     /// <summary>The commands that ask no node. The last one asks only its own processes, and never through a proxy.</summary>
-    private static readonly string[] Offline = ["keygen", "address", "verify", "completion", "network new", "network run"];
+    private static readonly string[] Offline =
+        ["keygen", "address", "verify", "completion", "network new", "network run", "network first-start"];
 
     private static readonly string[] Lines =
     [
@@ -30,7 +31,7 @@ public sealed partial class SpoiledAnswerTests(ProxiedNode node) : IClassFixture
         "order KEY paid", "cancel KEY a",
         "import BLOCKS", "export FILE", "export TORN", "export TORN --overwrite", "backup FILE", "lost a:1 --yes", "resume --yes",
         "network show", "network export", "network proposals", "network propose --fee-rate 5 --yes", "network approve PROPOSAL --yes",
-        "network change NETWORK --reward 1", "nodes", "forget 203.0.113.7", Pay, Follow,
+        "network change NETWORK --reward 1", "nodes", "forget 203.0.113.7", "network begin GENESIS", Pay, Follow,
     ];
 
     /// <summary>One use of each way to read an answer: JSON, a stream, a table, a file, and the wallet's.</summary>

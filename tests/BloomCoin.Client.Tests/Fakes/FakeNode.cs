@@ -110,8 +110,7 @@ internal sealed partial class FakeNode
         return wasWaiting;
     }, cancellation);
 
-    public Task<bool?> PermitFirstStart(CancellationToken cancellation = default) =>
-        Answer(() => IsSealerWaiting ? (bool?)null : true, cancellation);
+    public Task<bool?> PermitFirstStart(CancellationToken cancellation = default) => Answer(() => (bool?)true, cancellation);
 
     public Task<AppendReport> Append(BlockBatch blocks, CancellationToken cancellation = default) => Answer(() =>
     {
