@@ -18,7 +18,7 @@ internal static partial class PaymentStates
 
     private static string Join(string cell) => Spacing().Replace(cell, "");
 
-    [GeneratedRegex(@"[\s_-]|[.!]$", Options, Timeout.Infinite)]
+    [GeneratedRegex(@"[\s\0_-]|[.!]$", Options, Timeout.Infinite)]
     private static partial Regex Spacing();
 
     [GeneratedRegex(

@@ -24,6 +24,9 @@ public sealed record PayeeFile(IReadOnlyList<Payee> Payees, IReadOnlyList<string
     /// <summary>It has a byte order mark, because a reader would change to the lenient UTF-8 for a file with one.</summary>
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: true, throwOnInvalidBytes: true);
 
+    /// <summary>A crash can leave zero bytes in place of a part of a file. So many have room for an address.</summary>
+    private static readonly string LostRow = new('\0', 64);
+
     /// <summary>Says in one sentence what was read from which column; empty if the file is no table of payees.</summary>
     public string Columns { get; init; } = "";
 
@@ -57,13 +60,16 @@ public sealed record PayeeFile(IReadOnlyList<Payee> Payees, IReadOnlyList<string
         {
             using var reader = new StreamReader(new MemoryStream(content.ToArray()), StrictUtf8);
             var text = reader.ReadToEnd();
-            if (text.Contains('\0'))
-                return Unusable("it has zero bytes, as UTF-16 without a byte order mark has: save it as \"CSV UTF-8\"");
+            if (text.Contains(LostRow, StringComparison.Ordinal))
+                return Unusable("it has a run of zero bytes, where rows may be lost: save it again as \"CSV UTF-8\"");
 
             // For UTF-16, the reader replaces what it cannot decode.
             if (reader.CurrentEncoding is not UTF8Encoding && text.Contains('\ufffd'))
                 return Unusable("it has damaged letters, or is cut off: save it again as \"CSV UTF-8\"");
-            return PayeeTableReader.Read(text, symbol, choice);
+            var table = PayeeTableReader.Read(text, symbol, choice);
+            return table is { Columns: "", Ambiguities: [] } && text.Contains('\0')
+                ? Unusable("it has zero bytes, as UTF-16 without a byte order mark has: save it as \"CSV UTF-8\"")
+                : table;
         }
         catch (DecoderFallbackException)
         {

@@ -55,6 +55,7 @@ internal sealed partial class PayeeTableReader
             if (columns is null) return PayeeFile.Ambiguous($"line {line} {fault}");
             var rows = Rows(separator).ToList();
             if (rows.Count > MaxRows) return PayeeFile.Unusable($"it has more than {MaxRows} rows");
+            if (rows is [var opening, .., var closing] && IsFence(opening) && IsFence(closing)) rows = rows[1..^1];
             rows.RemoveAll(row => row.Line == columns.Names?.Line && row.Fault is null && !HasAddress(row));
             return new PayeeTableReader(columns, rows, separator, symbol).Read(rows);
         }
@@ -110,6 +111,9 @@ internal sealed partial class PayeeTableReader
 
     private static bool HasAddress(TableRow row) => row.Cells.Any(cell => LikeAddress().IsMatch(cell.Text));
 
+    /// <summary>Returns whether a row is a line of backticks, as chats and Markdown put around a whole table.</summary>
+    private static bool IsFence(TableRow row) => row.Cells is [var only] && Fence().IsMatch(only.Text);
+
     private static string Describe(TableRow title) => $"line {title.Line}: {TableRow.Excerpt(title.Text)}";
 
     /// <summary>Returns why the cells of a row may not be what their columns say; null if they are.</summary>
@@ -145,7 +149,7 @@ internal sealed partial class PayeeTableReader
 
     /// <summary>Returns whether a row may be switched off. A column of names or references would accept the sign as text.</summary>
     private bool MayBeComment(TableCell first) => first is { IsQuoted: false, Text: not "" } && !PlainStart().IsMatch(first.Text)
-        && !(_hasSignedNumbers && SignedNumber().IsMatch(first.Text));
+        && !(_hasSignedNumbers && SignedNumber().IsMatch(first.Text)) && (_columns.IsRead(0) || !Emphasis().IsMatch(first.Text));
 
     private bool IsSymbol(string text) => text.Equals(_symbol, StringComparison.OrdinalIgnoreCase);
 
@@ -186,6 +190,15 @@ internal sealed partial class PayeeTableReader
         @"^(?!@?(REM|rem)(\s|$))([^\p{P}\p{Sm}\p{Sk}]|[\p{Ps}\p{Pi}@+=._?¿¡]|""\w|\p{Pd}([0-9]|$))",
         RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex PlainStart();
+
+    /// <summary>Matches bold, italic or underlined words of HTML or Markdown. They end within the cell, and are not struck out.</summary>
+    [GeneratedRegex(
+        @"^(<(?<tag>b|i|u|em|strong)>[\p{L}\p{N}][^<~]*</\k<tag>>|(?<mark>\*{1,3}|`)[\p{L}\p{N}][^*`<~]*\k<mark>)",
+        RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase | RegexOptions.CultureInvariant, Timeout.Infinite)]
+    private static partial Regex Emphasis();
+
+    [GeneratedRegex("^`{3,}[a-zA-Z]{0,12}$", RegexOptions.ExplicitCapture, Timeout.Infinite)]
+    private static partial Regex Fence();
 
     /// <summary>Matches #1001 and #INV-7, and '007, with which a spreadsheet keeps the zeros.</summary>
     [GeneratedRegex("^[#'][A-Z-]*[0-9]", RegexOptions.ExplicitCapture, Timeout.Infinite)]
