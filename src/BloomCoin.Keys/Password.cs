@@ -35,6 +35,7 @@ public static class Password
         password.Any(letter => letter is Undecodable or '\ufeff' || (char.IsControl(letter) && letter != '\t'))
             ? "the password has characters that nobody can type: save its file as UTF-8"
             : password.TrimEnd().Length < password.Length ? "the password ends with a blank, which nobody sees: remove it"
+            : password.Contains('\t') ? "the password has a tab, which cannot be typed at a prompt: replace it"
             : null;
 
     /// <summary>Returns the texts with which a key may be encrypted that was meant to have this password, the likeliest first.</summary>

@@ -54,6 +54,13 @@ public sealed class PasswordTests : IDisposable
     public void Another_password_stays_wrong(string right, string wrong) => Assert.False(Opens(right, wrong));
 
     [Fact]
+    public void A_tab_opens_an_existing_key_and_is_refused_for_a_new_one()
+    {
+        Assert.True(Opens("green\ttea", "green\ttea"));
+        Assert.Contains("has a tab", Password.FindFault("green\ttea"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_blank_at_the_end_of_a_file_locks_nobody_out()
     {
         Assert.True(Opens("green", "green  ") && Opens("green ", "green"));
