@@ -52,6 +52,10 @@ internal sealed class LastingRefusals(TimeProvider time)
     public void AddMissingHeader(IPAddress address) =>
         Add(address, $"it is in {Proxies}, but sends no valid PROXY header: switch the PROXY protocol on at that balancer");
 
+    /// <summary>Records a connection of a trusted proxy whose header names no peer, although the proxy's own address is trusted.</summary>
+    public void AddNamelessPeer(IPAddress address) => Add(address, "its PROXY header names no peer, so every peer behind it would be "
+        + "trusted: let that balancer listen on TCP, or take its address out of Bloom:Gateway:Trusted");
+
     /// <summary>Forgets the refusals of an address from which a connection has succeeded.</summary>
     /// <param name="account">An IPv4 address, or an IPv6 /64.</param>
     public void Remove(string account)

@@ -13,7 +13,7 @@ internal sealed class PeerListener(GatewayContext context, IOptions<GatewayOptio
     /// </summary>
     private const int Backlog = 4096;
 
-    private readonly TrustedProxies _proxies = new(options.Value.TrustedProxies, admission.Lasting, context.Time);
+    private readonly TrustedProxies _proxies = new(options.Value.TrustedProxies, context.Trusted, admission.Lasting, context.Time);
     private Socket? _socket;
 
     /// <summary>The address that peers connect to, with the real port; null before <see cref="Bind"/>.</summary>
@@ -60,7 +60,7 @@ internal sealed class PeerListener(GatewayContext context, IOptions<GatewayOptio
         try
         {
             var remote = (IPEndPoint?)socket.RemoteEndPoint;
-            if (_proxies.Contains(remote!.Address)) remote = await _proxies.ReadPeer(socket, remote.Address);
+            if (_proxies.Contains(remote!.Address)) remote = await _proxies.ReadPeer(socket, remote);
             using var slot = remote is null || stopping.IsCancellationRequested ? null : admission.Admit(remote);
             if (slot is not null) await host.Hold(socket, slot);
             else socket.Dispose();

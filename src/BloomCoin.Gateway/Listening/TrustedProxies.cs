@@ -8,7 +8,7 @@ namespace BloomCoin.Gateway.Listening;
 
 /// <summary>Learns a peer's address from the PROXY header of a balancer that the operator has named. Thread-safe.</summary>
 /// <remarks>Such a balancer must send the header. Otherwise a peer behind the balancer could send one with any address.</remarks>
-internal sealed class TrustedProxies(IEnumerable<string> networks, LastingRefusals refusals, TimeProvider time)
+internal sealed class TrustedProxies(IEnumerable<string> networks, TrustedNetworks trusted, LastingRefusals refusals, TimeProvider time)
 {
     /// <summary>The most connections that wait for their header. Further ones are closed.</summary>
     public const int MaxWaiting = 4096;
@@ -19,7 +19,8 @@ internal sealed class TrustedProxies(IEnumerable<string> networks, LastingRefusa
     public bool Contains(IPAddress address) => _networks.Contains(address);
 
     /// <summary>Consumes the header, and returns the peer that it names; null if the connection must be closed.</summary>
-    public async Task<IPEndPoint?> ReadPeer(Socket socket, IPAddress balancer)
+    /// <remarks>A peer that the header does not name has the balancer's address, unless it would be trusted for that address.</remarks>
+    public async Task<IPEndPoint?> ReadPeer(Socket socket, IPEndPoint balancer)
     {
         try
         {
@@ -35,14 +36,21 @@ internal sealed class TrustedProxies(IEnumerable<string> networks, LastingRefusa
                 length += received;
             }
 
-            if (missing == 0 && ProxyHeader.TryRead(header.AsSpan(0, length), out var peer))
+            if (missing != 0 || !ProxyHeader.TryRead(header.AsSpan(0, length), out var peer))
             {
-                if (peer is not null) refusals.Remove(PeerAddress.AccountOf(balancer));
-                return peer;
+                refusals.AddMissingHeader(balancer.Address);
+                return null;
             }
 
-            refusals.AddMissingHeader(balancer);
-            return null;
+            if (peer is null && !await Speaks(socket, deadline.Token)) return null;
+            if (peer is null && trusted.Contains(balancer.Address))
+            {
+                refusals.AddNamelessPeer(balancer.Address);
+                return null;
+            }
+
+            refusals.Remove(PeerAddress.AccountOf(balancer.Address));
+            return peer ?? balancer;
         }
         catch (OperationCanceledException)
         {
@@ -51,6 +59,19 @@ internal sealed class TrustedProxies(IEnumerable<string> networks, LastingRefusa
         finally
         {
             Interlocked.Decrement(ref _waiting);
+        }
+    }
+
+    /// <summary>Returns false for a health check, which closes or resets its connection after the header.</summary>
+    private static async Task<bool> Speaks(Socket socket, CancellationToken deadline)
+    {
+        try
+        {
+            return await socket.ReceiveAsync(new byte[1], SocketFlags.Peek, deadline) > 0;
+        }
+        catch (SocketException)
+        {
+            return false;
         }
     }
 }

@@ -12,13 +12,14 @@ namespace BloomCoin.Gateway.Tests.Listening;
 /// <summary>A TCP balancer before the port for peers.</summary>
 public sealed class BalancerTests : IAsyncLifetime
 {
-    private const string Named = "127.50.0.1", Other = "127.60.0.1";
+    private const string Named = "127.50.0.1", Other = "127.60.0.1", Trusted = "127.70.0.1";
     private const string Header = "PROXY TCP4 8.1.2.3 10.0.0.1 40000 8333\r\n";
+    private const string Unknown = "PROXY UNKNOWN\r\n", Local = "\r\n\r\n\0\r\nQUIT\n\u0020\0\0\0";
 
     private GatewayCluster _node = null!;
 
     public async ValueTask InitializeAsync() => _node = await GatewayCluster.Start(
-        new GatewayOptions { Listen = "127.0.0.1:0", Trusted = "", MaxPeers = 0, TrustedProxies = [Named] });
+        new GatewayOptions { Listen = "127.0.0.1:0", Trusted = Trusted, MaxPeers = 0, TrustedProxies = [Named, Trusted] });
 
     public ValueTask DisposeAsync() => _node.DisposeAsync();
 
@@ -37,10 +38,18 @@ public sealed class BalancerTests : IAsyncLifetime
         await neighbour.ExpectAnswerAmongOthers();
     }
 
+    [Theory, InlineData(Unknown), InlineData(Local)]
+    public async Task A_peer_that_the_header_does_not_name_has_the_address_of_the_balancer(string header)
+    {
+        using var peer = await Establish(header);
+        Assert.StartsWith($"{Named}:", PeerAddress.Display(Assert.Single(_node.Sessions.AllEstablished).Key), StringComparison.Ordinal);
+    }
+
     [Theory]
+    [InlineData(Trusted, Unknown, "names no peer"), InlineData(Trusted, Local, "names no peer")]
     [InlineData(Other, Header, "it sends the PROXY protocol")]
     [InlineData(Named, "", "sends no valid PROXY header")]
-    public async Task The_PROXY_protocol_on_one_side_only_admits_nobody_and_is_named(string from, string header, string cause)
+    public async Task A_balancer_with_unfit_settings_admits_nobody_and_is_named(string from, string header, string cause)
     {
         for (var attempt = 0; attempt < 2; attempt++)
         {
