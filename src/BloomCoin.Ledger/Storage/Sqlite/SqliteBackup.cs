@@ -44,6 +44,7 @@ public static class SqliteBackup
             throw new IOException($"the disk of the data folder needs {needed >> 20} MiB free for a copy of the database");
         try
         {
+            DurableFile.OpenLocked(copy, FileMode.CreateNew).Dispose();   // SQLite would create a file that other users can read
             using SqliteConnection source = SqliteDataSource.OpenAlone(file), target = SqliteDataSource.OpenAlone(copy);
             using var attach = new SqliteCommand("PRAGMA temp_store = MEMORY; ATTACH @file AS waiting; CREATE TABLE temp.early AS SELECT * FROM waiting.mempool", target);
             attach.Parameters.AddWithValue("@file", mempool);

@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using BloomCoin.Chain;
 using BloomCoin.Ledger.Tests.Storage.Chain;
 using BloomCoin.Peering;
@@ -53,6 +54,15 @@ public sealed class MempoolFileTests : IDisposable
 
         await using var again = await ChainStorage.OpenSqlite(_folder.FullName);
         Assert.Empty(await again.Mempool.ReadTransactions(0, 1000));   // they have left the chain's file
+    }
+
+    [Fact, NeedsLinux("file modes"), UnsupportedOSPlatform("windows")]
+    public async Task Only_the_owner_can_read_the_copy_for_a_backup()
+    {
+        await using var storage = await ChainStorage.OpenSqlite(_folder.FullName);
+        await storage.Chain.Append(null, TestChain.New(1));
+        await using var copy = (FileStream)SqliteBackup.Copy(_folder.FullName).Database;
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(copy.SafeFileHandle));
     }
 
     [Fact]
