@@ -36,6 +36,7 @@ services:
       POSTGRES_INITDB_ARGS: --data-checksums
       POSTGRES_USER: bloomcoin
       POSTGRES_DB: bloomcoin
+      PGUSER: bloomcoin   # for: docker compose --file deploy/compose.yaml exec postgres psql
       POSTGRES_HOST_AUTH_METHOD: trust
     healthcheck:
       # Over TCP, because the server that prepares the database listens only on a socket.
