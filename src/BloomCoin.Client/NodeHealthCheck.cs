@@ -34,9 +34,13 @@ public static class NodeHealthCheck
                     : sync.WhyNotCurrent() is { } why ? HealthCheckResult.Degraded(why)
                     : HealthCheckResult.Healthy();
             }
-            catch (Exception failure) when (Outages.IsOutage(failure, cancellationToken))
+            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
-                return HealthCheckResult.Unhealthy(limit.IsCancellationRequested ? $"no answer within {Seconds} s" : failure.Message);
+                return HealthCheckResult.Unhealthy($"no answer within {Seconds} s");
+            }
+            catch (Exception failure) when (Outages.IsOutage(failure))
+            {
+                return HealthCheckResult.Unhealthy(failure.Message);
             }
         }
     }

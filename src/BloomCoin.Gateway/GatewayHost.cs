@@ -96,8 +96,8 @@ internal sealed class GatewayHost(
     }
 
     /// <summary>
-    /// Gets the tip, the bans and a credential, then listens. Does nothing while no compute silo is running, because a gateway may start
-    /// first.
+    /// Gets the tip, the bans and a credential, then listens. Does nothing while the Chain grain cannot start, because a gateway may be up
+    /// before the compute silos or their database.
     /// </summary>
     private async Task TryOpen()
     {
@@ -106,7 +106,7 @@ internal sealed class GatewayHost(
             var tip = await context.Grains.GetGrain<IChainGrain>(0).GetTip();
             context.Tip.MoveTo(tip.Height, tip.Hash);
         }
-        catch (Exception exception) when (exception is OrleansException or TimeoutException)
+        catch (Exception exception) when (exception is OrleansException or TimeoutException or StoreUnavailableException)
         {
             context.Log.NotOpenYet(exception.Message);
             return;

@@ -16,10 +16,9 @@ internal sealed partial class Outages(TimeProvider time, ILogger<Outages> log)
     private readonly Lock _lock = new();
     private long? _waitLogged;
 
-    /// <summary>Returns whether the same call may succeed later. A silo cancels the calls that its database does not answer.</summary>
-    public static bool IsOutage(Exception failure, CancellationToken cancellation) =>
-        failure is NodeUnreachableException or StoreUnavailableException or LimitExceededException or OrleansException or TimeoutException
-        || (failure is OperationCanceledException && !cancellation.IsCancellationRequested);
+    /// <summary>Returns whether the same call may succeed later.</summary>
+    public static bool IsOutage(Exception failure) =>
+        failure is NodeUnreachableException or StoreUnavailableException or LimitExceededException or OrleansException or TimeoutException;
 
     /// <summary>Returns the items of an endless sequence, which it reopens after the last item whenever the node fails.</summary>
     /// <param name="start">Returns the first cursor.</param>
@@ -51,7 +50,7 @@ internal sealed partial class Outages(TimeProvider time, ILogger<Outages> log)
             {
                 return await call;
             }
-            catch (Exception failure) when (IsOutage(failure, cancellation))
+            catch (Exception failure) when (IsOutage(failure))
             {
                 if (logged is { } last && time.GetElapsedTime(last) < LogEvery) return null;
                 logged = time.GetTimestamp();

@@ -68,7 +68,7 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
             Status = HttpStatusCode.UnprocessableEntity,
             Outcome = verdict.Outcome.ToString(),
             Rule = verdict.Rule,
-            Rival = rival is not null && await SpendsInputOf(transaction, rival, cancellation) ? rival : null,
+            Rival = rival,
             Cause = verdict.FindCause(),
         };
     }
@@ -132,8 +132,7 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
         {
             throw new NodeException(failure.Message, failure) { Status = HttpStatusCode.Conflict };
         }
-        catch (Exception failure) when (failure is NodeUnreachableException or StoreUnavailableException or LimitExceededException
-            or OrleansException or TimeoutException)
+        catch (Exception failure) when (Outages.IsOutage(failure))
         {
             throw new NodeException(failure.Message, failure);
         }
@@ -151,13 +150,6 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
             throw new NodeException(refusal.Message, refusal) { Status = HttpStatusCode.Forbidden };
         }
     }
-
-    /// <summary>With the gateways of several nodes, one node may have named the height of a rival, and another its block there.</summary>
-    private async Task<bool> SpendsInputOf(Transaction refused, BlockPlaceFacts rival, CancellationToken cancellation) =>
-        await Translate(node.Chain.FindBlock(Hash256.Parse(rival.Hash), cancellation)) is { } found
-        && Block.TryParse(found.Bytes, out var block, out _)
-        && block.Transactions.Where(one => one.Id != refused.Id).SelectMany(one => one.Inputs, (_, input) => input.Spends)
-            .Intersect(refused.Inputs.Select(input => input.Spends)).Any();
 
     private async Task<NetworkDefinition?> FindDefinition(CancellationToken cancellation)
     {

@@ -1,10 +1,8 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Reflection;
 using System.Runtime.Versioning;
 using BloomCoin.Api;
 using BloomCoin.Chain;
-using BloomCoin.Client;
 using BloomCoin.Keys;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Wallet;
@@ -68,20 +66,6 @@ public sealed class BalancedPaymentsTests(ITestOutputHelper output)
         }
     }
 
-    [Fact, NeedsLinux("nginx")]
-    public async Task A_wallet_whose_Orleans_calls_go_to_each_sealer_in_turn_pays_each_order_once()
-    {
-        await using var network = await BalancedNetwork.Start("nginx", coins: 1, distance: TimeSpan.FromMilliseconds(40));
-        await using ConnectedClient first = await Connect(0), second = await Connect(1), last = await Connect(BalancedNetwork.Last);
-        var node = DispatchProxy.Create<IWalletNode, RoundRobin>();
-        ((RoundRobin)node).Nodes = [.. new[] { first, second, last }.Select(client => new OrleansWalletNode(client.Node))];
-        using var wallet = new BloomWallet(node, network.Payer);
-        await PayAndSend(wallet, network, orders: 100);
-
-        Task<ConnectedClient> Connect(int number) => ConnectedClient.With(
-            ("Bloom:Client:Gateways:0", network.Sealers[number].Ports.ClientAddress), ("Bloom:Client:Token", NodeProcess.Token));
-    }
-
     [Theory, InlineData(429), InlineData(503), NeedsLinux("nginx")]   // neither answer has Retry-After
     public async Task Orders_are_paid_once_through_the_rate_limit_of_nginx(int status)
     {
@@ -116,17 +100,5 @@ public sealed class BalancedPaymentsTests(ITestOutputHelper output)
         await Eventually.Passes(async () => Assert.Equal(
             (ulong)(orders * (orders + 1) / 2),
             (await node.Get($"addresses/{customer.Address}", ApiJson.Default.BalanceFacts, default)).Total));
-    }
-
-#pragma warning disable CA1852 // DispatchProxy derives a class from it.
-    internal class RoundRobin : DispatchProxy
-#pragma warning restore CA1852
-    {
-        private int _calls;
-
-        public IWalletNode[] Nodes { get; set; } = [];
-
-        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) =>
-            targetMethod!.Invoke(Nodes[Interlocked.Increment(ref _calls) % Nodes.Length], args);
     }
 }

@@ -47,7 +47,7 @@ internal sealed class ReadyCheck(IGrainFactory grains, IHostApplicationLifetime 
             };
             return HealthCheckResult.Unhealthy($"{Reason}, because it cannot use the database", exception, details);
         }
-        catch (Exception exception) when (exception is OrleansException or TimeoutException or OperationCanceledException)
+        catch (Exception exception) when (exception is OrleansException or TimeoutException || cancellationToken.IsCancellationRequested)
         {
             return HealthCheckResult.Unhealthy("the chain grain does not answer", exception);
         }
