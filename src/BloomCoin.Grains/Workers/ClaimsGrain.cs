@@ -25,7 +25,7 @@ internal sealed class ClaimsGrain(IChainStore chain, ICoinStore coins, IVoteStor
         if (names.Length > Mark.MaxLookedUp)
             throw new ArgumentException($"{names.Length} names were requested; the maximum is {Mark.MaxLookedUp}", nameof(names));
         using var end = new CancellationTokenSource(QueryTimeout, time);
-        var pending = await FindPending(payer, names);
+        var pending = await GrainFactory.GetGrain<IMempoolFeed>(0).FindClaims(payer, names);
         var stored = await coins.FindClaimants([.. names.Select(name => new PayerClaim(payer, name))], end.Token);
         var found = new List<FoundClaim>();
         foreach (var claims in stored.GroupBy(claim => (claim.Height, claim.Block)))
@@ -48,22 +48,6 @@ internal sealed class ClaimsGrain(IChainStore chain, ICoinStore coins, IVoteStor
         if (parameters.Rules.HasClaims(final + 1)) return new OrderFunds(funds, await FindClaims(payer, names));
         var oldest = await FindOldest(payer, final);
         return new OrderFunds(funds, await FindClaims(payer, names)) { MustSpend = oldest, MustWait = oldest is null };
-    }
-
-    /// <remarks>
-    /// During an upgrade, the mempool can be on a silo that cannot even read the call. Payments go on, because it is harmless to miss a
-    /// pending claim: another node's mempool may always have one.
-    /// </remarks>
-    private async Task<FoundClaim[]> FindPending(Hash256 payer, UInt128[] names)
-    {
-        try
-        {
-            return await GrainFactory.GetGrain<IMempoolFeed>(0).FindClaims(payer, names);
-        }
-        catch (TypeLoadException)
-        {
-            return [];
-        }
     }
 
     /// <summary>Returns the oldest output of a payer at a final height; null if it has none, or if it cannot spend that now.</summary>

@@ -15,7 +15,6 @@ public sealed class ReleasedClientsTests
         await network.Create();
         using var store = NodeStore.Sqlite();
         await using var node = await HostedNode.Start(network.Settings(store, seals: true));
-        await Bloom.Resume(node, once: "does not begin a new chain");   // the last bloom leaves no file for the first start
         var sample = await ReleasedBuild.PathOf(ReleasedBuild.Last, "Client.Sample/BloomCoin.Client.Sample");
         string[] client = [$"--Bloom:Client:Gateways:0={node.Ports.ClientAddress}", "--Bloom:Client:ConnectTimeout=00:02:00"];
         await using var follower = ChildProcess.Start(sample, client);
