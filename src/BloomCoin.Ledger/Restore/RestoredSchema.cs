@@ -101,7 +101,7 @@ internal static class RestoredSchema
         INSERT INTO OrleansQuery (QueryKey, QueryText) SELECT * FROM unnest(@keys, @texts)
         """;
 
-    /// <summary>Deletes a certificate that came with the backup, because whoever has the backup could connect as a silo.</summary>
+    /// <summary>Deletes the certificates that came with the backup, because whoever has edited it may have added their own.</summary>
     private const string ClearCertificate =
         "DELETE FROM OrleansMembershipCertificate WHERE age(xmin) >= (SELECT min(age(xmin)) FROM restored)";
 

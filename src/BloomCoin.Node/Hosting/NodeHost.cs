@@ -42,6 +42,7 @@ internal sealed class NodeHost : IAsyncDisposable
                 throw new StartupException($"another process took one of the node's ports while it started: {Ports.Taken}", exception);
             if (exception is OrleansClusterConnectivityCheckFailedException)
                 throw new StartupException(joining.Line, exception);
+            if (exception is DbException) throw new StartupException($"the store cannot be used: {exception.Message}", exception);
             throw;
         }
     }
@@ -111,7 +112,7 @@ internal sealed class NodeHost : IAsyncDisposable
             var check = await NodeStorage.CheckRestored(configuration, storage, parameters);
             var previous = await SiloMembership.NewestGeneration(storage.Orleans, cluster, CancellationToken.None);
             var application = new NodeComposition(configuration, parameters, storage, check, plan, key)
-                .Build(previous, await SiloTls.Of(tls, storage), adjust);
+                .Build(previous, SiloTls.Of(tls, storage, cluster.Id), adjust);
             await new StartupWarnings(application, configuration, parameters, plan).Report(tls, limits, storage);
             return new NodeHost(application, storage);
         }

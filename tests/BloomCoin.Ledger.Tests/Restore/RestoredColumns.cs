@@ -51,7 +51,7 @@ internal static class RestoredColumns
         ("orleansmembershipversiontable", Fate.Dropped, "deploymentid timestamp version"),
         ("orleansmembershiptable", Fate.Dropped,
             "deploymentid address port generation siloname hostname status proxyport suspecttimes starttime iamalivetime"),
-        ("orleansmembershipcertificate", Fate.Dropped, "id pkcs12"),
+        ("orleansmembershipcertificate", Fate.Dropped, "deploymentid address port generation certificate storedon"),
         ("orleansreminderstable", Fate.Dropped, "serviceid grainid remindername starttime period grainhash version"),
         ("orleansstorage", Fate.Dropped,
             "grainidhash grainidn0 grainidn1 graintypehash graintypestring grainidextensionstring serviceid payloadbinary"),

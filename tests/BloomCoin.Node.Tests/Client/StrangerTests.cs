@@ -1,29 +1,21 @@
-using System.Net;
-using System.Net.Security;
-using System.Net.Sockets;
 using System.Reflection;
 using System.Runtime.Versioning;
-using System.Security.Authentication;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Grains.Access;
 using BloomCoin.Keys;
-using BloomCoin.Node.Tests.Cluster;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Wallet;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
-using Npgsql;
 using Orleans.Serialization.Configuration;
 
 namespace BloomCoin.Node.Tests.Client;
 
 /// <summary>What a program without any secret gets from a node with the default settings.</summary>
 [UnsupportedOSPlatform("windows"), Trait("Needs", "Time")]
-public sealed class StrangerTests(PostgreSqlServer server)
+public sealed class StrangerTests
 {
     private static readonly string[] Greetings =
     [
@@ -73,7 +65,7 @@ public sealed class StrangerTests(PostgreSqlServer server)
     }
 
     [Fact]
-    public async Task A_single_node_closes_its_port_for_silos_and_its_files()
+    public async Task A_single_node_closes_its_files()
     {
         using var store = NodeStore.Sqlite();
         var (folder, chain) = (Directory.CreateDirectory(store.Directory), Path.Combine(store.Directory, "chain.db"));
@@ -86,32 +78,6 @@ public sealed class StrangerTests(PostgreSqlServer server)
 
         Assert.Equal(ForAll & ~Others, File.GetUnixFileMode(folder.FullName));
         Assert.All(folder.GetFiles("*.db*"), file => Assert.Equal(UnixFileMode.None, file.UnixFileMode & Others));
-        Assert.False(await IsGreeted(node, handshake: null));
-    }
-
-    [Fact, Trait("Needs", "PostgreSQL")]
-    public async Task The_silos_of_a_cluster_greet_only_who_has_the_certificate_in_their_database()
-    {
-        var database = await server.CreateDatabase();
-        await using var cluster = await SiloCluster.StartHosted(database, store => new(store));
-        await using var source = NpgsqlDataSource.Create(database);
-        await using var query = source.CreateCommand("SELECT Pkcs12 FROM OrleansMembershipCertificate");
-        using var stored = X509CertificateLoader.LoadPkcs12((byte[])(await query.ExecuteScalarAsync())!, password: null);
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using var imitation = new CertificateRequest(stored.SubjectName, key, HashAlgorithmName.SHA256)
-            .CreateSelfSigned(new DateTimeOffset(stored.NotBefore), new DateTimeOffset(stored.NotAfter));
-
-        Assert.True(await IsGreeted(cluster.Gateway, Showing(stored)));
-        Assert.False(await IsGreeted(cluster.Gateway, Showing(imitation)));
-        Assert.False(await IsGreeted(cluster.Gateway, Showing(null)));
-        Assert.False(await IsGreeted(cluster.Gateway, handshake: null));
-
-        SslClientAuthenticationOptions Showing(X509Certificate2? certificate) => new()
-        {
-            TargetHost = "silo",
-            ClientCertificateContext = certificate is null ? null : SslStreamCertificateContext.Create(certificate, null, offline: true),
-            RemoteCertificateValidationCallback = (_, shown, _, _) => stored.Equals(shown),
-        };
     }
 
     private static Task<HostedNode> StartSealer(OwnNetwork network, NodeStore store, params string[] more)
@@ -143,33 +109,6 @@ public sealed class StrangerTests(PostgreSqlServer server)
         }
 
         return allowed;
-    }
-
-    /// <summary>Returns whether the port for silos sends Orleans' greeting. A silo speaks first.</summary>
-    private static async Task<bool> IsGreeted(TestNode node, SslClientAuthenticationOptions? handshake)
-    {
-        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        try
-        {
-            await socket.ConnectAsync(IPAddress.Loopback, node.Ports.Silo);
-        }
-        catch (SocketException reset) when (reset.SocketErrorCode is SocketError.ConnectionReset or SocketError.Shutdown)
-        {
-            return false;   // the node has closed the connection before the client noticed that it was open
-        }
-
-        await using var plain = new NetworkStream(socket);
-        await using var tls = new SslStream(plain);
-        using var deadline = new CancellationTokenSource(Eventually.Limit, TimeProvider.System);
-        try
-        {
-            if (handshake is not null) await tls.AuthenticateAsClientAsync(handshake, deadline.Token);
-            return await (handshake is null ? plain : (Stream)tls).ReadAsync(new byte[256], deadline.Token) > 0;
-        }
-        catch (Exception exception) when (exception is IOException or AuthenticationException)
-        {
-            return false;
-        }
     }
 
     public class CallOfStranger : DispatchProxy

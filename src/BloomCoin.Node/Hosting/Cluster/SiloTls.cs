@@ -1,4 +1,3 @@
-using System.Data.Common;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
@@ -10,76 +9,88 @@ using Orleans.Connections.Security;
 
 namespace BloomCoin.Node.Hosting;
 
-/// <summary>Admits only the silos of the cluster to the port for silos, where a caller can call every grain (docs/security.md).</summary>
-/// <param name="Identity">What the silos prove to each other; null for a node on SQLite, which can have no second silo.</param>
-/// <param name="IsOperators">Whether the operator has issued the certificate. Clients then need one too.</param>
-internal sealed record SiloTls(TlsIdentity? Identity, bool IsOperators)
+/// <summary>Connects a silo only with the silos of its cluster, because such a connection can call every grain (docs/security.md).</summary>
+/// <param name="Files">The certificate that the operator has issued, if any. Clients then need one too.</param>
+/// <param name="Members">The silos of the cluster; null for a node on SQLite, which can have no second silo.</param>
+internal sealed record SiloTls(TlsIdentity? Files, ClusterMembers? Members)
 {
     private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
 
-    /// <summary>Takes the operator's files if there are any, or else the certificate in the cluster's database.</summary>
-    public static async Task<SiloTls> Of(TlsIdentity? files, ChainStorage storage) =>
-        new(files ?? (storage.DataDirectory is null ? await ReadStored(storage.Orleans) : null), IsOperators: files is not null);
+    public static SiloTls Of(TlsIdentity? files, ChainStorage storage, string clusterId) =>
+        new(files, storage.DataDirectory is null ? new ClusterMembers(storage.Orleans, clusterId, TimeProvider.System) : null);
 
     public void Configure(ISiloBuilder silo, JoinFailure joining)
     {
-        if (Identity is null)
-        {
-            silo.Configure<SiloConnectionOptions>(ports => ports.ConfigureSiloInboundConnection(port => port.Use(_ => Close)));
-            return;
-        }
+        MemberDialer.AddTo(silo.Services, Members);
+        if (Files is not null) UseFiles(silo, Files, joining);
+        else if (Members is not null) UseOwnKey(silo, Members);
+        else silo.Configure<SiloConnectionOptions>(ports => ports.ConfigureSiloInboundConnection(port => port.Use(_ => Close)));
+    }
 
-        var tls = new TlsOptions();
-        TlsPolicy.Apply(tls, Identity, SiloMembership.ConnectTimeout);
-        joining.Observe(tls);
-        silo.Configure<SiloConnectionOptions>(ports =>
-        {
-            ports.ConfigureSiloOutboundConnection(connections => connections.UseClientTls(tls));
-            ports.ConfigureSiloInboundConnection(connections => connections.UseServerTls(tls));
-            ports.ConfigureSiloInboundConnection(connections => connections.Use(RequireSilo));
-            if (IsOperators) ports.ConfigureGatewayInboundConnection(connections => connections.UseServerTls(tls));
-        });
-        if (IsOperators) silo.Services.AddHostedService(services => ActivatorUtilities.CreateInstance<CertificateWatch>(services, Identity));
+    /// <summary>Makes a certificate that is valid at any date, so that no wrong clock parts the silos.</summary>
+    internal static X509Certificate2 CreateCertificate()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using var certificate = new CertificateRequest("CN=bloomcoin silo", key, HashAlgorithmName.SHA256)
+            .CreateSelfSigned(DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch.AddYears(8000));
+
+        // TLS on Windows and macOS can use only an imported key.
+        return X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), password: null);
     }
 
     private static Task Close(ConnectionContext connection) => Task.CompletedTask;
 
-    /// <summary>Refuses the certificate of an application. No silo starts with a certificate whose usage excludes serverAuth.</summary>
-    private static ConnectionDelegate RequireSilo(ConnectionDelegate next) => connection =>
-        connection.Features.Get<ITlsConnectionFeature>()!.RemoteCertificate!.Extensions.OfType<X509EnhancedKeyUsageExtension>()
-            .All(usage => usage.EnhancedKeyUsages[ServerAuthentication] is not null)
-            ? next(connection)
-            : throw new AuthenticationException("the port for silos does not accept a certificate without the usage serverAuth");
-
-    /// <summary>Returns the certificate that the first silo has stored. It is its own CA.</summary>
-    private static async Task<TlsIdentity> ReadStored(DbDataSource database)
+    private static void UseFiles(ISiloBuilder silo, TlsIdentity files, JoinFailure joining)
     {
-        if (await Read() is null)
-        {
-            await using var insert =
-                database.CreateCommand("INSERT INTO OrleansMembershipCertificate (Id, Pkcs12) VALUES (1, $1) ON CONFLICT DO NOTHING");
-            var parameter = insert.CreateParameter();
-            parameter.Value = CreateCertificate();
-            insert.Parameters.Add(parameter);
-            await insert.ExecuteNonQueryAsync();
-        }
-
-        var certificate = X509CertificateLoader.LoadPkcs12((await Read())!, password: null);
-        return new TlsIdentity(certificate, Intermediates: [], Authority: [X509CertificateLoader.LoadCertificate(certificate.RawData)]);
-
-        async Task<byte[]?> Read()
-        {
-            await using var query = database.CreateCommand("SELECT Pkcs12 FROM OrleansMembershipCertificate");
-            return (byte[]?)await query.ExecuteScalarAsync();
-        }
+        var tls = new TlsOptions();
+        TlsPolicy.Apply(tls, files, SiloMembership.ConnectTimeout);
+        joining.Observe(tls);
+        Secure(silo, tls, shown => Task.FromResult(IsForSilos(shown)), "its certificate lacks the usage serverAuth");
+        silo.Configure<SiloConnectionOptions>(ports => ports.ConfigureGatewayInboundConnection(port => port.UseServerTls(tls)));
+        silo.Services.AddHostedService(services => ActivatorUtilities.CreateInstance<CertificateWatch>(services, files));
     }
 
-    /// <summary>The certificate is valid at any date, so that nobody renews it, and no wrong clock parts the silos.</summary>
-    private static byte[] CreateCertificate()
+    /// <summary>The handshake only proves that the other side has the key of its certificate. The database says whether that is a silo's.</summary>
+    private static void UseOwnKey(ISiloBuilder silo, ClusterMembers members)
     {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using var certificate = new CertificateRequest("CN=bloomcoin silos", key, HashAlgorithmName.SHA256)
-            .CreateSelfSigned(DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch.AddYears(8000));
-        return certificate.Export(X509ContentType.Pkcs12);
+        var (own, tls) = (CreateCertificate(), new TlsOptions());
+        TlsPolicy.Apply(tls, new TlsIdentity(own, Intermediates: [], Authority: []), SiloMembership.ConnectTimeout);
+        tls.AllowAnyRemoteCertificate();
+        Secure(silo, tls, members.HasCertificate, "the database does not list its certificate");
+        silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(services =>
+            new OwnCertificate(own, services.GetRequiredService<ILocalSiloDetails>().SiloAddress, members));
+    }
+
+    /// <summary>Adds TLS in both directions, and checks the other side's certificate before Orleans sends or reads a byte.</summary>
+    private static void Secure(ISiloBuilder silo, TlsOptions tls, Func<X509Certificate2, Task<bool>> isSilo, string fault)
+    {
+        silo.Configure<SiloConnectionOptions>(ports =>
+        {
+            ports.ConfigureSiloOutboundConnection(connections => connections.UseClientTls(tls));
+            ports.ConfigureSiloOutboundConnection(connections => connections.Use(RequireSilo));
+            ports.ConfigureSiloInboundConnection(connections => connections.UseServerTls(tls));
+            ports.ConfigureSiloInboundConnection(connections => connections.Use(RequireSilo));
+        });
+
+        ConnectionDelegate RequireSilo(ConnectionDelegate next) => async connection =>
+        {
+            if (connection.Features.Get<ITlsConnectionFeature>()?.RemoteCertificate is not { } shown || !await isSilo(shown))
+                throw new AuthenticationException($"{connection.RemoteEndPoint} is no silo of this cluster: {fault}");
+            await next(connection);
+        };
+    }
+
+    /// <summary>Returns false for the certificate of an application. No silo starts with one whose usage excludes serverAuth.</summary>
+    private static bool IsForSilos(X509Certificate2 certificate) => certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>()
+        .All(usage => usage.EnhancedKeyUsages[ServerAuthentication] is not null);
+
+    /// <summary>Stores the certificate before the silo's first connection, and forgets the key when the silo ends.</summary>
+    private sealed class OwnCertificate(X509Certificate2 certificate, SiloAddress silo, ClusterMembers members)
+        : ILifecycleParticipant<ISiloLifecycle>, IDisposable
+    {
+        public void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe<OwnCertificate>(
+            ServiceLifecycleStage.RuntimeInitialize, cancellation => members.Add(silo, certificate, cancellation));
+
+        public void Dispose() => certificate.Dispose();
     }
 }

@@ -9,8 +9,9 @@ namespace BloomCoin.Node.Hosting;
 /// <summary>Keeps the stack traces of failures that are no fault of the program out of the log.</summary>
 /// <remarks>
 /// Such errors of Orleans are lowered to Debug, because the caller of the grain gets the same exception. A timeout or a failure of the
-/// database in the node's own work is logged with its reason, once a minute. So are Orleans' warnings about delays, of which a
-/// slow processor causes one for each call. Settings could only hide a whole category.
+/// database in the node's own work is logged with its reason, once a minute. So are failed connections and handshakes, which any stranger
+/// can cause, and Orleans' warnings about delays, of which a slow processor causes one for each call. Settings could only hide a whole
+/// category.
 /// </remarks>
 internal sealed partial class OrleansLog(LoggerFactory loggers, TimeProvider time) : ILoggerFactory
 {
@@ -19,6 +20,8 @@ internal sealed partial class OrleansLog(LoggerFactory loggers, TimeProvider tim
     private const string RequestTimeouts = "Microsoft.AspNetCore.Http.Timeouts.RequestTimeoutsMiddleware";
 
     private const string Turns = "Orleans.Runtime.Scheduler.WorkItemGroup", Calls = "Orleans.Runtime.CallbackData";
+
+    private const string Dials = "Orleans.Runtime.Messaging.ConnectionManager", Handshakes = "Orleans.Connections.Security.";
 
     private const int NotAddressed = 100071, LongTurn = 101215, LateAnswer = 100157, Expired = 101038;
 
@@ -34,9 +37,11 @@ internal sealed partial class OrleansLog(LoggerFactory loggers, TimeProvider tim
 
     public ILogger CreateLogger(string categoryName) =>
         categoryName is Messaging or Activations or Turns or Calls
-            ? new Filtered(loggers.CreateLogger(categoryName), this, isOfOrleans: true)
+            ? new Filtered(loggers.CreateLogger(categoryName), this, hasOneLine: null)
+        : categoryName is Dials || categoryName.StartsWith(Handshakes, StringComparison.Ordinal)
+            ? new Filtered(loggers.CreateLogger(categoryName), this, hasOneLine: _ => true)
         : categoryName is RequestTimeouts || categoryName.Split('.') is ["BloomCoin", "Grains" or "Gateway", ..]
-            ? new Filtered(loggers.CreateLogger(categoryName), this, isOfOrleans: false)
+            ? new Filtered(loggers.CreateLogger(categoryName), this, hasOneLine: IsDelay)
         : loggers.CreateLogger(categoryName);
 
     public void AddProvider(ILoggerProvider provider) => loggers.AddProvider(provider);
@@ -75,7 +80,10 @@ internal sealed partial class OrleansLog(LoggerFactory loggers, TimeProvider tim
         + "Logged once a minute")]
     private static partial void GrainLacksStore(ILogger log, string reason);
 
-    private sealed class Filtered(ILogger log, OrleansLog filter, bool isOfOrleans) : ILogger
+    /// <param name="log">The logger of a category.</param>
+    /// <param name="filter">Remembers what was logged in the last minute.</param>
+    /// <param name="hasOneLine">Selects the failures that get one line a minute; null to let <see cref="Judge"/> decide.</param>
+    private sealed class Filtered(ILogger log, OrleansLog filter, Func<Exception, bool>? hasOneLine) : ILogger
     {
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull => log.BeginScope(state);
@@ -85,11 +93,11 @@ internal sealed partial class OrleansLog(LoggerFactory loggers, TimeProvider tim
         public void Log<TState>(
             LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
         {
-            if (isOfOrleans)
+            if (hasOneLine is null)
             {
                 logLevel = filter.Judge(logLevel, eventId, exception);
             }
-            else if (logLevel >= LogLevel.Warning && exception is not null && IsDelay(exception))
+            else if (logLevel >= LogLevel.Warning && exception is not null && hasOneLine(exception))
             {
                 var line = $"{formatter(state, exception)} ({exception.Message})";
                 (logLevel, exception, formatter) = (filter.IsDue(eventId) ? logLevel : LogLevel.Debug, null, (_, _) => line);
