@@ -4,7 +4,7 @@ using BloomCoin.Wallet.Paying;
 
 namespace BloomCoin.Wallet.Tests;
 
-/// <summary>Ids that a wallet without marks has paid or begun. Cli.Tests has the same with the program of the last release.</summary>
+/// <summary>Ids that a wallet without marks has paid or begun.</summary>
 public sealed class JournaledOrderTests : IDisposable
 {
     private static readonly Payee Bob = new(TestBlocks.Bob, 1000, "INV-1");

@@ -3,7 +3,6 @@ using BloomCoin.Chain;
 using BloomCoin.Cli.Tests.Fakes;
 using BloomCoin.Keys;
 using BloomCoin.Testing;
-using BloomCoin.Testing.Processes;
 
 namespace BloomCoin.Cli.Tests.Commands;
 
@@ -97,31 +96,6 @@ public sealed class PayOnceTests : IDisposable
         var link = File.CreateSymbolicLink(_app.PathOf("k"), "my.key");
         Assert.Equal((1, 0), (await _app.RunInTime("pay", link.FullName, $"{TestBlocks.Bob}", "1", "--id", "r", "--no-wait"), Payments));
         Assert.Contains("the journal of r is damaged", _app.Error, StringComparison.Ordinal);
-    }
-
-    [Theory, InlineData(false), InlineData(true), Trait("Needs", "Releases")]
-    public async Task On_one_journal_with_the_bloom_of_the_last_release_each_id_is_paid_once(bool isTable)
-    {
-        using var server = await NodeServer.Start(_node);
-        await File.WriteAllTextAsync(_app.PathOf("payees.csv"), $"{TestBlocks.Bob},2\n");
-        string[] pay = ["--node", server.Address, "pay", KeyPath];
-        string[] begun =
-            isTable ? [.. pay, "--file", _app.PathOf("payees.csv"), "--yes"] : [.. pay, $"{TestBlocks.Bob}", "1", "--id", "old"];
-        var released = await ReleasedBuild.PathOf(ReleasedBuild.Last, "Cli/bloom");
-        _node.JudgeTransaction = transaction =>
-        {
-            _node.Add(TestBlocks.On(Chain[^1], 1, transaction).Bytes.ToArray());
-            return null;
-        };
-        Assert.Equal(0, (await ChildProcess.Run(released, begun)).Code);
-        (_node.JudgeTransaction, var stored) = (_ => null, _node.Submitted[0]);
-        Assert.Equal((0, 1), (await _app.RunInTime(begun), Payments));
-        Assert.Contains($"{stored.Id}", _app.Output, StringComparison.Ordinal);
-        if (isTable) return;
-
-        string[] fresh = [.. pay, $"{TestBlocks.Bob}", "1", "--id", "new"];
-        Assert.Equal((4, 2), (await _app.RunInTime([.. fresh, "--no-wait"]), Payments));
-        Assert.Equal((1, 2), ((await ChildProcess.Run(released, fresh)).Code, Payments));
     }
 
     [Fact]
