@@ -25,22 +25,22 @@ public static class SignatureCheck
     /// meanwhile.
     /// </remarks>
     /// <returns>Its index; -1 if all signatures are valid.</returns>
-    public static async Task<int> FindInvalid(IReadOnlyList<SignatureClaim> claims)
+    public static async Task<int> FindInvalid(IReadOnlyList<InputSignature> signatures)
     {
         var next = 0;
-        var threads = Math.Min(Environment.ProcessorCount, (claims.Count + Step - 1) / Step);
+        var threads = Math.Min(Environment.ProcessorCount, (signatures.Count + Step - 1) / Step);
         var found = await Task.WhenAll(Enumerable.Range(0, threads).Select(_ => Task.Run(VerifySteps)));
         return found.Where(position => position >= 0).DefaultIfEmpty(-1).Min();
 
         // Threads take steps in order. So when one finds an invalid signature, all steps before it are done or in progress.
         async Task<int> VerifySteps()
         {
-            for (var from = Take(); from < claims.Count; from = Take())
+            for (var from = Take(); from < signatures.Count; from = Take())
             {
-                for (var i = from; i < Math.Min(from + Step, claims.Count); i++)
+                for (var i = from; i < Math.Min(from + Step, signatures.Count); i++)
                 {
-                    if (Verifies(claims[i])) continue;
-                    Volatile.Write(ref next, claims.Count);
+                    if (Verifies(signatures[i])) continue;
+                    Volatile.Write(ref next, signatures.Count);
                     return i;
                 }
 
@@ -54,16 +54,16 @@ public static class SignatureCheck
     }
 
     /// <summary>Returns whether a signature is valid. It is invalid if the address is not a valid public key.</summary>
-    public static bool Verifies(in SignatureClaim claim)
+    public static bool Verifies(in InputSignature input)
     {
-        var length = claim.Transaction.SigningLength;
+        var length = input.Transaction.SigningLength;
         var rented = length > StackLength ? ArrayPool<byte>.Shared.Rent(length) : null;
         var signed = rented is null ? stackalloc byte[StackLength] : rented;
-        claim.Transaction.WriteSigningBytes(signed);
+        input.Transaction.WriteSigningBytes(signed);
         Span<byte> signature = stackalloc byte[TransactionInput.SignatureLength];
-        claim.Transaction.Inputs[claim.Input].Signature.Span.CopyTo(signature);
+        input.Transaction.Inputs[input.Input].Signature.Span.CopyTo(signature);
         SignatureLabel.Remove(signature);
-        var isValid = Verifies(claim.Address, signed[..length], signature);
+        var isValid = Verifies(input.Address, signed[..length], signature);
         if (rented is not null) ArrayPool<byte>.Shared.Return(rented);
         return isValid;
     }

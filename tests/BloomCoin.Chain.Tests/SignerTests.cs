@@ -47,10 +47,10 @@ public sealed class SignerTests
             var (owner, unsigned) = (Pool[0].Address, Spend(0, signers.Threshold + spare));
             var signatures = order.Where(key => signers.Keys.Contains(key.Address)).Take(signers.Threshold)
                 .ToDictionary(key => key.Address, key => key.SignBytes(unsigned.GetSigningBytes()));
-            var (signed, claims) = (signers.Attach(unsigned, owner, signatures), new List<SignatureClaim>());
-            Assert.Null(SpendingRules.Check(signed, 1, Coins(owner, signers), claims, out _));
-            Assert.Equal(signatures.Keys.Order(), claims.Where(claim => SignatureCheck.Verifies(claim)).Select(claim => claim.Address));
-            Assert.Equal((unsigned.Id, signers.Threshold), (signed.Id, claims.Count));
+            var (signed, toVerify) = (signers.Attach(unsigned, owner, signatures), new List<InputSignature>());
+            Assert.Null(SpendingRules.Check(signed, 1, Coins(owner, signers), toVerify, out _));
+            Assert.Equal(signatures.Keys.Order(), toVerify.Where(one => SignatureCheck.Verifies(one)).Select(one => one.Address));
+            Assert.Equal((unsigned.Id, signers.Threshold), (signed.Id, toVerify.Count));
             if (signers.Threshold == 1) return;
 
             TransactionInput[] fewer = [signed.Inputs[0] with { Signature = signed.Inputs[1].Signature }, .. signed.Inputs.Skip(1)];
@@ -132,9 +132,9 @@ public sealed class SignerTests
 
     private static bool IsSigned(Transaction transaction, Hash256 owner, SignerSet? signers)
     {
-        var claims = new List<SignatureClaim>();
-        return SpendingRules.Check(transaction, 1, Coins(owner, signers), claims, out _) is null
-            && claims.TrueForAll(claim => SignatureCheck.Verifies(claim));
+        var toVerify = new List<InputSignature>();
+        return SpendingRules.Check(transaction, 1, Coins(owner, signers), toVerify, out _) is null
+            && toVerify.TrueForAll(one => SignatureCheck.Verifies(one));
     }
 
     private static Fault? Check(CoinView coins, int height, params Transaction[] payments)

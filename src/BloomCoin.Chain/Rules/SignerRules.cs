@@ -7,9 +7,10 @@ internal static class SignerRules
     /// <param name="transaction">The transaction.</param>
     /// <param name="owners">The owner of each input; null leaves an input out.</param>
     /// <param name="findSigners">Returns the signers of an address before the transaction's block; null if it has set none.</param>
-    /// <param name="claims">Receives the signatures to verify, without duplicates.</param>
+    /// <param name="toVerify">Receives the signatures to verify, without duplicates.</param>
     public static RuleViolation? Check(
-        Transaction transaction, ReadOnlySpan<Hash256?> owners, Func<Hash256, SignerChange?> findSigners, ICollection<SignatureClaim> claims)
+        Transaction transaction, ReadOnlySpan<Hash256?> owners, Func<Hash256, SignerChange?> findSigners,
+        ICollection<InputSignature> toVerify)
     {
         var seen = owners.Length > 1 ? new HashSet<Signature>() : null;
         Dictionary<Hash256, HashSet<Hash256>>? keysByOwner = null;   // only of owners that need several
@@ -20,7 +21,7 @@ internal static class SignerRules
             var change = findSigners(owner);
             var named = change is null ? (SignatureLabel.Read(signature) is null ? owner : null) : change.Signers.FindKey(owner, signature);
             if (named is not { } key) return Unnamed(transaction, i, owner, change);
-            claims.Add(new SignatureClaim(transaction, i, key));
+            toVerify.Add(new InputSignature(transaction, i, key));
             if (change is not { Signers.Threshold: > 1 }) continue;
             (keysByOwner ??= []).TryAdd(owner, []);
             keysByOwner[owner].Add(key);
@@ -38,12 +39,12 @@ internal static class SignerRules
     /// Returns the keys of the signatures that have a label. The bytes of a transaction determine all its other keys, so whoever remembers
     /// that signatures were valid must remember these keys too.
     /// </summary>
-    public static Hash256[] LabelledKeys(IEnumerable<SignatureClaim> claims)
+    public static Hash256[] LabelledKeys(IEnumerable<InputSignature> toVerify)
     {
         List<Hash256>? keys = null;
-        foreach (var claim in claims)
+        foreach (var one in toVerify)
         {
-            if (claim.IsLabelled) (keys ??= []).Add(claim.Address);
+            if (one.IsLabelled) (keys ??= []).Add(one.Address);
         }
 
         return keys is null ? [] : [.. keys];

@@ -6,9 +6,9 @@ namespace BloomCoin.Chain.Rules;
 internal static class SpendingRules
 {
     /// <summary>Checks a block of a network with the rewards of mainnet.</summary>
-    /// <inheritdoc cref="Check(Block, int, CoinView, ICollection{SignatureClaim}, IRuleSet)"/>
-    public static RuleViolation? Check(Block block, int height, CoinView coins, ICollection<SignatureClaim> claims) =>
-        Check(block, height, coins, claims, ChainParameters.Mainnet.Rules);
+    /// <inheritdoc cref="Check(Block, int, CoinView, ICollection{InputSignature}, IRuleSet)"/>
+    public static RuleViolation? Check(Block block, int height, CoinView coins, ICollection<InputSignature> signatures) =>
+        Check(block, height, coins, signatures, ChainParameters.Mainnet.Rules);
 
     /// <summary>
     /// Checks a block that obeys rules 1 to 5 and applies its transactions to <paramref name="coins"/>. Returns null if rule 6 holds.
@@ -18,9 +18,9 @@ internal static class SpendingRules
     /// <param name="coins">
     /// The outputs before the block. Pass a new layer and discard it on a violation: the valid transactions before it are applied then.
     /// </param>
-    /// <param name="claims">Receives the signatures to verify.</param>
+    /// <param name="signatures">Receives the signatures to verify.</param>
     /// <param name="rules">The rules of the network, which limit the coinbase.</param>
-    public static RuleViolation? Check(Block block, int height, CoinView coins, ICollection<SignatureClaim> claims, IRuleSet rules)
+    public static RuleViolation? Check(Block block, int height, CoinView coins, ICollection<InputSignature> signatures, IRuleSet rules)
     {
         coins.Expect(block.Transactions.Sum(transaction => transaction.Inputs.Count + transaction.Outputs.Count));
         UInt128 fees = 0;
@@ -31,7 +31,7 @@ internal static class SpendingRules
         for (var i = 1; i < block.Transactions.Count; i++)
         {
             var transaction = block.Transactions[i];
-            if (Check(transaction, height, coins, claims, out var fee) is { } violation) return violation;
+            if (Check(transaction, height, coins, signatures, out var fee) is { } violation) return violation;
             if (hasClaims && PayerClaim.Of(transaction, find) is { } claim && coins.IsClaimed(claim)) return Repeated(transaction, claim);
             if (hasSigners && SignerRecord.IsIn(transaction) && CheckRecord(transaction, coins, changed ??= []) is { } wrong) return wrong;
             coins.Apply(transaction, height);
@@ -53,10 +53,10 @@ internal static class SpendingRules
     /// <param name="transaction">The transaction.</param>
     /// <param name="height">The height of the block that contains it; for the mempool, the height of the next block.</param>
     /// <param name="coins">The outputs that it may spend.</param>
-    /// <param name="claims">Receives the signatures to verify, without duplicates.</param>
+    /// <param name="signatures">Receives the signatures to verify, without duplicates.</param>
     /// <param name="fee">The sum of its inputs minus the sum of its outputs, in units.</param>
     public static RuleViolation? Check(
-        Transaction transaction, int height, CoinView coins, ICollection<SignatureClaim> claims, out ulong fee)
+        Transaction transaction, int height, CoinView coins, ICollection<InputSignature> signatures, out ulong fee)
     {
         fee = 0;
         if (CheckLockTime(transaction, height) is { } locked) return locked;
@@ -78,7 +78,7 @@ internal static class SpendingRules
         foreach (var output in transaction.Outputs) made += output.Amount;
         if (made > paid)
             return RuleViolation.Of(Fault.OutputsExceedInputs, $"the outputs of {transaction.Id} have {made} units, its inputs {paid}");
-        if (SignerRules.Check(transaction, owners, coins.FindSigners, claims) is { } unsigned) return unsigned;
+        if (SignerRules.Check(transaction, owners, coins.FindSigners, signatures) is { } unsigned) return unsigned;
 
         // The fee fits in 64 bits, because all amounts come from rewards. checked throws for a view that was made up by a test.
         fee = checked((ulong)(paid - made));
@@ -140,7 +140,7 @@ internal static class SpendingRules
 /// <param name="Input">The position of the input whose signature it is.</param>
 /// <param name="Address">The Ed25519 public key that must have made it: the owner of the input, or one of the owner's signers.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SignatureClaim(Transaction Transaction, int Input, Hash256 Address)
+public readonly record struct InputSignature(Transaction Transaction, int Input, Hash256 Address)
 {
     /// <summary>Whether the signature names a signer of the owner. Its key then depends on the branch and the height.</summary>
     public bool IsLabelled => SignatureLabel.Read(Transaction.Inputs[Input].Signature.Span) is not null;

@@ -32,7 +32,7 @@ internal sealed class SharedSignatureChecks(
     /// <summary>Counts the shares, so that the gateways take turns when a batch is too small for all.</summary>
     private uint _shares;
 
-    public async Task<int[]> FindInvalid(IReadOnlyList<IReadOnlyList<SignatureClaim>> transactions)
+    public async Task<int[]> FindInvalid(IReadOnlyList<IReadOnlyList<InputSignature>> transactions)
     {
         var helpers = transactions.Count < 2 * MinShare ? [] : FindGateways();
         if (helpers.Count == 0) return await here.FindInvalid(transactions);
@@ -50,7 +50,7 @@ internal sealed class SharedSignatureChecks(
         return [.. others.Except(_failed.Keys)];
     }
 
-    private async Task<int[]> Ask(SiloAddress gateway, IReadOnlyList<SignatureClaim>[] share)
+    private async Task<int[]> Ask(SiloAddress gateway, IReadOnlyList<InputSignature>[] share)
     {
         try
         {

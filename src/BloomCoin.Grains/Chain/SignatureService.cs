@@ -21,7 +21,7 @@ internal interface ISignatureService : IGrainService
 internal sealed class SignatureService(GrainId id, Silo silo, ILoggerFactory loggers, LocalSignatureChecks checks)
     : GrainService(id, silo, loggers), ISignatureService
 {
-    public Task<int[]> FindInvalid(SignatureBatch transactions) => checks.FindInvalid(transactions.ToClaims());
+    public Task<int[]> FindInvalid(SignatureBatch transactions) => checks.FindInvalid(transactions.ToSignatures());
 }
 
 /// <summary>The signatures of several transactions on their way to another silo.</summary>
@@ -36,25 +36,25 @@ internal sealed record SignatureBatch(
     [property: Id(2)] int[] Inputs,
     [property: Id(3)] byte[] Owners)
 {
-    public static SignatureBatch Of(IReadOnlyList<IReadOnlyList<SignatureClaim>> transactions)
+    public static SignatureBatch Of(IReadOnlyList<IReadOnlyList<InputSignature>> transactions)
     {
-        var all = transactions.SelectMany(claims => claims).ToList();
+        var all = transactions.SelectMany(toVerify => toVerify).ToList();
         return new SignatureBatch(
-            TransactionBatch.Of(transactions.Select(claims => claims[0].Transaction.Bytes)),
-            [.. transactions.Select(claims => claims.Count)],
-            [.. all.Select(claim => claim.Input)],
-            Hash256.Join([.. all.Select(claim => claim.Address)]));
+            TransactionBatch.Of(transactions.Select(toVerify => toVerify[0].Transaction.Bytes)),
+            [.. transactions.Select(toVerify => toVerify.Count)],
+            [.. all.Select(one => one.Input)],
+            Hash256.Join([.. all.Select(one => one.Address)]));
     }
 
-    public IReadOnlyList<SignatureClaim[]> ToClaims()
+    public IReadOnlyList<InputSignature[]> ToSignatures()
     {
-        var (all, next) = (new List<SignatureClaim[]>(Counts.Length), 0);
+        var (all, next) = (new List<InputSignature[]>(Counts.Length), 0);
         foreach (var (bytes, count) in Transactions.Split().Zip(Counts))
         {
             if (!Transaction.TryParse(bytes, out var transaction, out var violation)) throw new InvalidDataException(violation.Detail);
-            all.Add(new SignatureClaim[count]);
+            all.Add(new InputSignature[count]);
             for (var i = 0; i < count; i++, next++)
-                all[^1][i] = new SignatureClaim(transaction, Inputs[next], new Hash256(Owners.AsSpan(next * Hash256.Length)));
+                all[^1][i] = new InputSignature(transaction, Inputs[next], new Hash256(Owners.AsSpan(next * Hash256.Length)));
         }
 
         return all;

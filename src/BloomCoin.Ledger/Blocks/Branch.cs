@@ -65,7 +65,7 @@ internal sealed class Branch(HeaderWindow window, SealerHistory sealers, ChainWo
             for (var i = 0; i < headers.Blocks.Count; i++)
             {
                 var next = headers.Blocks[i];
-                if (signatures.Add(linked.Span[i], claims => coins.Take(next.Block, next.Height, claims, parameters.Rules)) is not { } failure) continue;
+                if (signatures.Add(linked.Span[i], found => coins.Take(next.Block, next.Height, found, parameters.Rules)) is not { } failure) continue;
                 violation = failure;
                 headers = Follow(linked.Span[..i], parameters, now, out _);
                 coins = outputs.Above(headers.Blocks);

@@ -108,11 +108,11 @@ internal sealed class BranchCoins
     }
 
     /// <summary>
-    /// Checks the next block by rule 6, except for the signatures, which are added to <paramref name="claims"/>, and applies it. After a
-    /// violation, this layer has a part of the block and must be discarded.
+    /// Checks the next block by rule 6, except for the signatures, which are added to <paramref name="signatures"/>, and applies it.
+    /// After a violation, this layer has a part of the block and must be discarded.
     /// </summary>
-    public RuleViolation? Take(Block block, int height, List<SignatureClaim> claims, IRuleSet rules) =>
-        SpendingRules.Check(block, height, _view, claims, rules);
+    public RuleViolation? Take(Block block, int height, List<InputSignature> signatures, IRuleSet rules) =>
+        SpendingRules.Check(block, height, _view, signatures, rules);
 
     /// <summary>Applies a block that is known to be valid on this branch.</summary>
     public void Add(Block block, int height, IRuleSet rules)

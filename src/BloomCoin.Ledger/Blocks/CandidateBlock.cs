@@ -39,7 +39,7 @@ internal sealed class CandidateBlock
     public bool IsSigned => _signedBy is not null;
 
     /// <summary>A signature that is not valid for the signer that it names; null if none is known.</summary>
-    public SignatureClaim? Refuted { get; private set; }
+    public InputSignature? Refuted { get; private set; }
 
     /// <summary>The hash of the parent; null if the bytes are shorter than a header.</summary>
     public Hash256? Parent => ParentOf(Bytes.Span);
@@ -103,22 +103,23 @@ internal sealed class CandidateBlock
     /// <summary>The signatures of consecutive blocks that are still to be verified.</summary>
     internal sealed class OpenSignatures
     {
-        private readonly List<SignatureClaim> _claims = [];
+        private readonly List<InputSignature> _signatures = [];
         private readonly List<(CandidateBlock Block, int End, Hash256[] Keys)> _blocks = [];
 
-        public bool Any => _claims.Count > 0;
+        public bool Any => _signatures.Count > 0;
 
         /// <summary>
         /// Adds the next block. <paramref name="check"/> appends its signatures to the list, or returns the rule that the block breaks.
         /// </summary>
-        public RuleViolation? Add(CandidateBlock block, Func<List<SignatureClaim>, RuleViolation?> check)
+        public RuleViolation? Add(CandidateBlock block, Func<List<InputSignature>, RuleViolation?> check)
         {
-            var before = _claims.Count;
-            var violation = check(_claims);
-            if (block.Refuted is { } refuted && _claims.IndexOf(refuted, before) >= 0) violation ??= refuted.ToViolation();
-            var keys = SignerRules.LabelledKeys(_claims.Skip(before));
-            if (violation is not null || block._signedBy?.SequenceEqual(keys) == true) _claims.RemoveRange(before, _claims.Count - before);
-            if (violation is null) _blocks.Add((block, _claims.Count, keys));
+            var before = _signatures.Count;
+            var violation = check(_signatures);
+            if (block.Refuted is { } refuted && _signatures.IndexOf(refuted, before) >= 0) violation ??= refuted.ToViolation();
+            var keys = SignerRules.LabelledKeys(_signatures.Skip(before));
+            if (violation is not null || block._signedBy?.SequenceEqual(keys) == true)
+                _signatures.RemoveRange(before, _signatures.Count - before);
+            if (violation is null) _blocks.Add((block, _signatures.Count, keys));
             return violation;
         }
 
@@ -128,28 +129,28 @@ internal sealed class CandidateBlock
         public async Task<bool> Verify(VerifiedTransactions verified, Cores cores)
         {
             var known = await cores.Run(_blocks.Sum(one => (long)one.Block.Bytes.Length), () => FindKnown(verified));
-            var open = _claims.FindAll(claim => !known.Contains(claim.Transaction));
-            var invalid = await cores.FindInvalid(open) is >= 0 and var index ? _claims.IndexOf(open[index]) : -1;
+            var open = _signatures.FindAll(one => !known.Contains(one.Transaction));
+            var invalid = await cores.FindInvalid(open) is >= 0 and var index ? _signatures.IndexOf(open[index]) : -1;
             foreach (var (block, end, keys) in _blocks)
             {
                 if (invalid >= 0 && invalid < end)
                 {
-                    if (_claims[invalid].IsLabelled) block.Refuted = _claims[invalid];
-                    else block.Violation = _claims[invalid].ToViolation();
+                    if (_signatures[invalid].IsLabelled) block.Refuted = _signatures[invalid];
+                    else block.Violation = _signatures[invalid].ToViolation();
                     return false;
                 }
 
                 block._signedBy = keys;
             }
 
-            _claims.Clear();
+            _signatures.Clear();
             return true;
         }
 
         private HashSet<Transaction> FindKnown(VerifiedTransactions verified)
         {
-            var labelled = _claims.Where(claim => claim.IsLabelled).ToLookup(claim => claim.Transaction);
-            var transactions = _claims.Select(claim => claim.Transaction).Distinct();
+            var labelled = _signatures.Where(one => one.IsLabelled).ToLookup(one => one.Transaction);
+            var transactions = _signatures.Select(one => one.Transaction).Distinct();
             return [.. transactions.Where(one => verified.Contains(one, SignerRules.LabelledKeys(labelled[one])))];
         }
     }

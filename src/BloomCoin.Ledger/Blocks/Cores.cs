@@ -32,5 +32,5 @@ internal class Cores
     }
 
     /// <inheritdoc cref="SignatureCheck.FindInvalid"/>
-    public virtual Task<int> FindInvalid(IReadOnlyList<SignatureClaim> claims) => SignatureCheck.FindInvalid(claims);
+    public virtual Task<int> FindInvalid(IReadOnlyList<InputSignature> signatures) => SignatureCheck.FindInvalid(signatures);
 }

@@ -40,10 +40,10 @@ internal sealed class CandidateTransaction
     public PayerClaim? Claim { get; set; }
 
     /// <summary>The signatures to verify.</summary>
-    public List<SignatureClaim> Claims { get; } = [];
+    public List<InputSignature> Signatures { get; } = [];
 
     /// <inheritdoc cref="SignerRules.LabelledKeys"/>
-    public Hash256[] LabelledKeys => SignerRules.LabelledKeys(Claims);
+    public Hash256[] LabelledKeys => SignerRules.LabelledKeys(Signatures);
 
     /// <summary>True for an orphan that conflicts with a pending transaction, but lacks the signatures that would prove a double spend.</summary>
     public bool IsUnproved { get; set; }

@@ -11,7 +11,7 @@ internal interface ISignatureChecks
 {
     /// <summary>Returns for each transaction the index of its first invalid signature; -1 if all are valid.</summary>
     /// <param name="transactions">The signatures of each transaction, at least one.</param>
-    Task<int[]> FindInvalid(IReadOnlyList<IReadOnlyList<SignatureClaim>> transactions);
+    Task<int[]> FindInvalid(IReadOnlyList<IReadOnlyList<InputSignature>> transactions);
 }
 
 /// <summary>Verifies signatures in this process: a few at once, and more on all cores outside the grain's scheduler.</summary>
@@ -29,30 +29,30 @@ internal sealed class LocalSignatureChecks : ISignatureChecks
         "bloom.mempool.verified", () => Interlocked.Read(ref _verified), "{transaction}",
         "Transactions whose signatures this silo has checked for the mempool.");
 
-    public Task<int[]> FindInvalid(IReadOnlyList<IReadOnlyList<SignatureClaim>> transactions) =>
-        transactions.Sum(claims => claims.Count) <= MostInPlace
+    public Task<int[]> FindInvalid(IReadOnlyList<IReadOnlyList<InputSignature>> transactions) =>
+        transactions.Sum(toVerify => toVerify.Count) <= MostInPlace
             ? Task.FromResult(Check(transactions))
             : Task.Run(() => Check(transactions));
 
-    private int[] Check(IReadOnlyList<IReadOnlyList<SignatureClaim>> transactions)
+    private int[] Check(IReadOnlyList<IReadOnlyList<InputSignature>> transactions)
     {
         var invalid = transactions.Count < LeastShared ? [.. transactions.Select(FindInvalid)] : FindInvalidInParallel(transactions);
         Interlocked.Add(ref _verified, invalid.Length);
         return invalid;
     }
 
-    private static int[] FindInvalidInParallel(IReadOnlyList<IReadOnlyList<SignatureClaim>> transactions)
+    private static int[] FindInvalidInParallel(IReadOnlyList<IReadOnlyList<InputSignature>> transactions)
     {
         var invalid = new int[transactions.Count];
         Parallel.For(0, invalid.Length, Cores.OnePerCore, index => invalid[index] = FindInvalid(transactions[index]));
         return invalid;
     }
 
-    private static int FindInvalid(IReadOnlyList<SignatureClaim> claims)
+    private static int FindInvalid(IReadOnlyList<InputSignature> toVerify)
     {
-        for (var i = 0; i < claims.Count; i++)
+        for (var i = 0; i < toVerify.Count; i++)
         {
-            if (!SignatureCheck.Verifies(claims[i])) return i;
+            if (!SignatureCheck.Verifies(toVerify[i])) return i;
         }
 
         return -1;

@@ -52,7 +52,7 @@ internal sealed class PoolAdmission(
         var atFormerRate = await CheckFees(open, nextHeight);
         RefuseDescendants(open, coins);
         await FindDecided(open.FindAll(candidate => candidate.Fault is Fault.AlreadySpent or Fault.MissingOutput), coins);
-        foreach (var orphan in open.Where(one => one.IsOrphan)) ClaimConflicts(orphan, pool, view);
+        foreach (var orphan in open.Where(one => one.IsOrphan)) CollectConflicting(orphan, pool, view);
         await VerifySignatures(open);
         var evicted = AddToPool(pool, [.. open], coins);
         formerRate.Count(atFormerRate);
@@ -115,7 +115,7 @@ internal sealed class PoolAdmission(
     /// </remarks>
     private void CheckSpending(CandidateTransaction candidate, CoinView view, int nextHeight)
     {
-        var violation = SpendingRules.Check(candidate.Transaction!, nextHeight, view, candidate.Claims, out var fee);
+        var violation = SpendingRules.Check(candidate.Transaction!, nextHeight, view, candidate.Signatures, out var fee);
         candidate.Fee = fee;
         if ((violation ?? SignerRules.CheckRecord(candidate.Transaction!)) is { } broken) candidate.Refuse(broken);
         else if (SignerRecord.IsIn(candidate.Transaction!) && !network.Rules.HasSigners(nextHeight))
@@ -229,28 +229,29 @@ internal sealed class PoolAdmission(
     /// <summary>
     /// Leaves only the signatures that prove a double spend. The parent of an orphan may be the rival of another pending transaction, and never arrive here.
     /// </summary>
-    private static void ClaimConflicts(CandidateTransaction orphan, TransactionPool pool, CoinView view)
+    private static void CollectConflicting(CandidateTransaction orphan, TransactionPool pool, CoinView view)
     {
         var inputs = orphan.Transaction!.Inputs;
         var owners = inputs.Select(input => view.Find(input.Spends))
             .Select(found => found.Status == CoinStatus.Missing ? (Hash256?)null : found.Coin.Address).ToArray();
         var conflicting = owners.Where((_, i) => pool.FindSpender(inputs[i].Spends) is { IsContested: false }).ToHashSet();
-        orphan.Claims.Clear();
+        orphan.Signatures.Clear();
         orphan.IsUnproved = SignerRules.Check(
-            orphan.Transaction, Array.ConvertAll(owners, owner => conflicting.Contains(owner) ? owner : null), view.FindSigners, orphan.Claims)
+            orphan.Transaction, Array.ConvertAll(owners, owner => conflicting.Contains(owner) ? owner : null), view.FindSigners,
+            orphan.Signatures)
             is not null;
-        if (orphan.IsUnproved) orphan.Claims.Clear();
+        if (orphan.IsUnproved) orphan.Signatures.Clear();
     }
 
     private async Task VerifySignatures(List<CandidateTransaction> open)
     {
-        var unverified = open.FindAll(one => (one.IsOpen || one.IsOrphan) && one.Claims.Count > 0
+        var unverified = open.FindAll(one => (one.IsOpen || one.IsOrphan) && one.Signatures.Count > 0
             && !(one.IsVerified && one.LabelledKeys.Length == 0) && (one.IsNew || !verified.Contains(one.Transaction!, one.LabelledKeys)));
         if (unverified.Count == 0) return;
-        var invalid = await signatures.FindInvalid(unverified.ConvertAll(one => one.Claims));
+        var invalid = await signatures.FindInvalid(unverified.ConvertAll(one => one.Signatures));
         foreach (var (index, candidate) in unverified.Index())
         {
-            if (invalid[index] >= 0) candidate.Refuse(candidate.Claims[invalid[index]].ToViolation());
+            if (invalid[index] >= 0) candidate.Refuse(candidate.Signatures[invalid[index]].ToViolation());
         }
     }
 

@@ -19,9 +19,9 @@ internal readonly record struct VerifiedSigners(Hash256[] Owners, Hash256[] Keys
     public bool Hold(Transaction transaction, IReadOnlyDictionary<Hash256, SignerChange> signers)
     {
         if (Keys.Length == 0 && !Owners.Any(signers.ContainsKey)) return true;
-        var (owners, claims) = (new Hash256?[transaction.Inputs.Count], new List<SignatureClaim>());
+        var (owners, signatures) = (new Hash256?[transaction.Inputs.Count], new List<InputSignature>());
         for (var i = 0; i < owners.Length; i++) owners[i] = Owners[Math.Min(i, Owners.Length - 1)];
-        return SignerRules.Check(transaction, owners, signers.GetValueOrDefault, claims) is null
-            && SignerRules.LabelledKeys(claims).AsSpan().SequenceEqual(Keys);
+        return SignerRules.Check(transaction, owners, signers.GetValueOrDefault, signatures) is null
+            && SignerRules.LabelledKeys(signatures).AsSpan().SequenceEqual(Keys);
     }
 }

@@ -173,7 +173,8 @@ internal sealed class RestoredBlocks(ChainStorage storage, ChainParameters param
     /// <summary>Leaves the other cores to the node's work.</summary>
     private sealed class OneCore : Cores
     {
-        public override Task<int> FindInvalid(IReadOnlyList<SignatureClaim> claims) =>
-            Run(() => Enumerable.Range(0, claims.Count).FirstOrDefault(index => !SignatureCheck.Verifies(claims[index]), -1));
+        public override Task<int> FindInvalid(IReadOnlyList<InputSignature> signatures) =>
+            Run(() => Enumerable.Range(0, signatures.Count)
+            .FirstOrDefault(index => !SignatureCheck.Verifies(signatures[index]), -1));
     }
 }

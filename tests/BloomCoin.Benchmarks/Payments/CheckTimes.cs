@@ -31,5 +31,5 @@ internal sealed class CheckTimes : IDisposable
     public void Dispose() => _timer.Dispose();
 
     private static bool Verifies(Transaction payment) =>
-        SignatureCheck.Verifies(new SignatureClaim(payment, 0, payment.Outputs[^1].Address));
+        SignatureCheck.Verifies(new InputSignature(payment, 0, payment.Outputs[^1].Address));
 }

@@ -12,14 +12,14 @@ public class BlockBenchmark
     private const int Blocks = 2500;
 
     private readonly byte[][] _blocks = [.. BenchChain.Reference().Blocks.Skip(1).Select(block => block.Bytes.ToArray())];
-    private List<SignatureClaim> _claims = [];
+    private List<InputSignature> _signatures = [];
 
     [GlobalSetup]
-    public void CollectClaims() => _claims = Check();
+    public void CollectSignatures() => _signatures = Check();
 
     /// <summary>Verifies the signatures on all cores, as a sync does.</summary>
     [Benchmark(Baseline = true, OperationsPerInvoke = Blocks)]
-    public Task<int> Signatures() => SignatureCheck.FindInvalid(_claims);
+    public Task<int> Signatures() => SignatureCheck.FindInvalid(_signatures);
 
     /// <summary>Checks everything except signatures on one core: parsing, certificate, merkle root, header and outputs.</summary>
     [Benchmark(OperationsPerInvoke = Blocks)]
@@ -28,24 +28,24 @@ public class BlockBenchmark
     [Benchmark(OperationsPerInvoke = Blocks)]
     public async Task<int> AllRules()
     {
-        var claims = Check();
-        return await SignatureCheck.FindInvalid(claims) >= 0 ? throw new InvalidOperationException("a signature") : claims.Count;
+        var signatures = Check();
+        return await SignatureCheck.FindInvalid(signatures) >= 0 ? throw new InvalidOperationException("a signature") : signatures.Count;
     }
 
-    private List<SignatureClaim> Check()
+    private List<InputSignature> Check()
     {
         var window = HeaderWindow.FromGenesis(ChainParameters.Mainnet.Genesis);
         var coins = new CoinView(_ => CoinState.Missing);
-        var claims = new List<SignatureClaim>();
+        var signatures = new List<InputSignature>();
         foreach (var bytes in _blocks)
         {
             if (!Block.TryParse(bytes, out var block, out var violation)) throw new InvalidOperationException(violation.ToString());
             violation = BlockRules.CheckStructure(block) ?? BlockRules.CheckCoinbaseHeight(block, window.Height + 1);
             if (violation is null) window.TryExtend(bytes, block.Hash, ChainParameters.Mainnet.Rules, DateTimeOffset.MaxValue, out violation);
-            violation ??= SpendingRules.Check(block, window.Height, coins, claims);
+            violation ??= SpendingRules.Check(block, window.Height, coins, signatures);
             if (violation is not null) throw new InvalidOperationException(violation.ToString());
         }
 
-        return claims;
+        return signatures;
     }
 }

@@ -50,7 +50,7 @@ public sealed class PrivateKeyTests
             var signed = key.Sign(open);
             Assert.Equal(open.Id, signed.Id);
             Assert.Equal(open.GetSigningBytes(), signed.GetSigningBytes());
-            for (var i = 0; i < inputs; i++) Assert.True(SignatureCheck.Verifies(new SignatureClaim(signed, i, key.Address)));
+            for (var i = 0; i < inputs; i++) Assert.True(SignatureCheck.Verifies(new InputSignature(signed, i, key.Address)));
         }, iter: 200);
 
     [Fact]
@@ -59,10 +59,10 @@ public sealed class PrivateKeyTests
         using var key = VectorKey(0);
         using var other = VectorKey(1);
         var signed = key.Sign(Open(2, 2, 0));
-        Assert.False(SignatureCheck.Verifies(new SignatureClaim(signed, 0, other.Address)));
+        Assert.False(SignatureCheck.Verifies(new InputSignature(signed, 0, other.Address)));
 
         var moved = Transaction.Create(signed.Inputs, [signed.Outputs[0], signed.Outputs[1] with { Address = other.Address }]);
-        Assert.False(SignatureCheck.Verifies(new SignatureClaim(moved, 0, key.Address)));
+        Assert.False(SignatureCheck.Verifies(new InputSignature(moved, 0, key.Address)));
     }
 
     [Fact]

@@ -8,32 +8,32 @@ namespace BloomCoin.Chain.Tests.Keys;
 // spec/chain 4.2: an input has the Ed25519 signature of the owner of the output that it spends.
 public sealed class SignatureCheckTests
 {
-    private static readonly List<SignatureClaim> Claims = ReadClaims();
+    private static readonly List<InputSignature> Signatures = ReadSignatures();
 
     [Fact]
     public async Task Every_signature_of_the_reference_chain_is_valid()
     {
-        Assert.NotEmpty(Claims);
-        Assert.Equal(-1, await SignatureCheck.FindInvalid(Claims));
+        Assert.NotEmpty(Signatures);
+        Assert.Equal(-1, await SignatureCheck.FindInvalid(Signatures));
         Assert.Equal(-1, await SignatureCheck.FindInvalid([]));
     }
 
     [Theory, InlineData(0), InlineData(17), InlineData(1000)]
     public async Task The_first_invalid_signature_is_found(int position)
     {
-        var claims = Claims.ToList();
-        claims[position] = claims[position] with { Address = Claims[position].Transaction.Id };
-        claims[^1] = claims[^1] with { Address = default };
+        var signatures = Signatures.ToList();
+        signatures[position] = signatures[position] with { Address = Signatures[position].Transaction.Id };
+        signatures[^1] = signatures[^1] with { Address = default };
 
-        Assert.Equal(position, await SignatureCheck.FindInvalid(claims));
-        Assert.Equal(0, await SignatureCheck.FindInvalid([claims[position]]));
+        Assert.Equal(position, await SignatureCheck.FindInvalid(signatures));
+        Assert.Equal(0, await SignatureCheck.FindInvalid([signatures[position]]));
     }
 
-    private static List<SignatureClaim> ReadClaims()
+    private static List<InputSignature> ReadSignatures()
     {
         var file = File.ReadAllBytes(ChainVectors.PathOf("reference-chain-2500.blocks")).AsMemory();
         var owners = new Dictionary<OutPoint, Hash256>();
-        var claims = new List<SignatureClaim>();
+        var signatures = new List<InputSignature>();
         while (!file.IsEmpty)
         {
             var length = BinaryPrimitives.ReadInt32LittleEndian(file.Span);
@@ -41,7 +41,7 @@ public sealed class SignatureCheckTests
             foreach (var transaction in block.Transactions)
             {
                 for (var i = 0; i < transaction.Inputs.Count && !transaction.IsCoinbase; i++)
-                    claims.Add(new SignatureClaim(transaction, i, owners[transaction.Inputs[i].Spends]));
+                    signatures.Add(new InputSignature(transaction, i, owners[transaction.Inputs[i].Spends]));
                 for (var i = 0; i < transaction.Outputs.Count; i++)
                     owners[new OutPoint(transaction.Id, (uint)i)] = transaction.Outputs[i].Address;
             }
@@ -49,6 +49,6 @@ public sealed class SignatureCheckTests
             file = file[(sizeof(int) + length)..];
         }
 
-        return claims;
+        return signatures;
     }
 }

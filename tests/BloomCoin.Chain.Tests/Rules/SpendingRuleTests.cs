@@ -11,16 +11,16 @@ public sealed class SpendingRuleTests
     private static readonly Hash256 Alice = HashOf(1), Bob = HashOf(2), Miner = HashOf(3);
 
     private readonly Dictionary<OutPoint, CoinState> _below = [];
-    private readonly List<SignatureClaim> _claims = [];
+    private readonly List<InputSignature> _signatures = [];
 
     [Fact]
     public void A_payment_is_unsigned_and_the_remainder_is_the_fee()
     {
         var payment = Pay(Coin(500), (Bob, 300), (Alice, 150));
 
-        Assert.Null(SpendingRules.Check(payment, Height, View(), _claims, out var fee));
+        Assert.Null(SpendingRules.Check(payment, Height, View(), _signatures, out var fee));
         Assert.Equal(50ul, fee);
-        Assert.Equal(new SignatureClaim(payment, 0, Alice), Assert.Single(_claims));
+        Assert.Equal(new InputSignature(payment, 0, Alice), Assert.Single(_signatures));
     }
 
     [Fact]   // verifying one hashes the whole transaction, and all inputs of one owner have the same signature
@@ -31,8 +31,8 @@ public sealed class SpendingRuleTests
         _below[bobs] = CoinState.Unspent(new Coin(100, Bob, 1, false));
         TransactionInput[] inputs = [new(Coin(100), first), new(Coin(100), second), new(Coin(100), first), new(bobs, first), new(Coin(100), second)];
 
-        Assert.Null(SpendingRules.Check(Transaction.Create(inputs, [new(500, Bob)]), Height, View(), _claims, out _));
-        Assert.Equal([(0, Alice), (1, Alice), (3, Bob)], _claims.Select(claim => (claim.Input, claim.Address)));
+        Assert.Null(SpendingRules.Check(Transaction.Create(inputs, [new(500, Bob)]), Height, View(), _signatures, out _));
+        Assert.Equal([(0, Alice), (1, Alice), (3, Bob)], _signatures.Select(one => (one.Input, one.Address)));
     }
 
     [Fact]
@@ -64,7 +64,7 @@ public sealed class SpendingRuleTests
         var child = Pay(new OutPoint(parent.Id, 0), (Alice, 400));
 
         Assert.Null(Check(parent, child));
-        Assert.Equal([Alice, Bob], _claims.Select(claim => claim.Address));
+        Assert.Equal([Alice, Bob], _signatures.Select(one => one.Address));
         Assert.Equal(Fault.MissingOutput, Check(child, parent)!.Fault);
     }
 
@@ -72,31 +72,31 @@ public sealed class SpendingRuleTests
     public void A_coinbase_output_matures_for_7_blocks(int made, Fault? fault)
     {
         var payment = Pay(Coin(500, made, isCoinbase: true), (Bob, 1));
-        Assert.Equal(fault, SpendingRules.Check(payment, Height, View(), _claims, out _)?.Fault);
+        Assert.Equal(fault, SpendingRules.Check(payment, Height, View(), _signatures, out _)?.Fault);
     }
 
     [Theory, InlineData(0u, null), InlineData(100u, null), InlineData(101u, Fault.Locked), InlineData(uint.MaxValue, Fault.Locked)]
     public void The_locktime_is_the_lowest_allowed_height(uint lockTime, Fault? fault)
     {
         var payment = Transaction.Create([new(Coin(500), default)], [new(1, Bob)], lockTime);
-        Assert.Equal(fault, SpendingRules.Check(payment, Height, View(), _claims, out _)?.Fault);
+        Assert.Equal(fault, SpendingRules.Check(payment, Height, View(), _signatures, out _)?.Fault);
     }
 
     [Fact]
-    public void A_block_without_transactions_spends_nothing() => Assert.Null(SpendingRules.Check(BlockOf(), Height, View(), _claims));
+    public void A_block_without_transactions_spends_nothing() => Assert.Null(SpendingRules.Check(BlockOf(), Height, View(), _signatures));
 
     [Fact]
     public void A_coinbase_has_a_locktime_too()
     {
         var coinbase = Transaction.Create([new(new OutPoint(default, Height), new byte[64])], [new(1, Miner)], lockTime: Height + 1);
-        Assert.Equal(Fault.Locked, SpendingRules.Check(BlockOf(coinbase), Height, View(), _claims)!.Fault);
+        Assert.Equal(Fault.Locked, SpendingRules.Check(BlockOf(coinbase), Height, View(), _signatures)!.Fault);
     }
 
     [Theory, InlineData(500ul, 0ul, null), InlineData(500ul, 1ul, Fault.OutputsExceedInputs), InlineData(501ul, 0ul, Fault.OutputsExceedInputs)]
     public void Outputs_sum_to_at_most_the_inputs(ulong first, ulong second, Fault? fault)
     {
         var payment = Pay(Coin(500), (Bob, first), (Alice, second));
-        Assert.Equal(fault, SpendingRules.Check(payment, Height, View(), _claims, out _)?.Fault);
+        Assert.Equal(fault, SpendingRules.Check(payment, Height, View(), _signatures, out _)?.Fault);
     }
 
     [Theory, InlineData(Reward, 500ul, null), InlineData(Reward + 100, 400ul, null), InlineData(Reward + 101, 400ul, Fault.ExcessiveReward)]
@@ -104,15 +104,15 @@ public sealed class SpendingRuleTests
     public void A_coinbase_takes_at_most_the_reward_and_the_fees(ulong taken, ulong paid, Fault? fault)
     {
         var coinbase = Transaction.CreateCoinbase(Height, taken, Miner);
-        Assert.Equal(fault, SpendingRules.Check(BlockOf(coinbase, Pay(Coin(500), (Bob, paid))), Height, View(), _claims)?.Fault);
+        Assert.Equal(fault, SpendingRules.Check(BlockOf(coinbase, Pay(Coin(500), (Bob, paid))), Height, View(), _signatures)?.Fault);
     }
 
     [Theory, InlineData(15_126, Reward), InlineData(15_127, Reward / 2), InlineData(30_254, Reward / 4)]
     public void The_reward_halves(int height, ulong reward)
     {
-        Assert.Null(SpendingRules.Check(BlockOf(Transaction.CreateCoinbase(height, reward, Miner)), height, View(), _claims));
+        Assert.Null(SpendingRules.Check(BlockOf(Transaction.CreateCoinbase(height, reward, Miner)), height, View(), _signatures));
         var greedy = BlockOf(Transaction.CreateCoinbase(height, reward + 1, Miner));
-        Assert.Equal(Fault.ExcessiveReward, SpendingRules.Check(greedy, height, View(), _claims)!.Fault);
+        Assert.Equal(Fault.ExcessiveReward, SpendingRules.Check(greedy, height, View(), _signatures)!.Fault);
     }
 
     [Fact]
@@ -120,7 +120,7 @@ public sealed class SpendingRuleTests
     {
         var outputs = Enumerable.Repeat(new TransactionOutput(Constants.MaxAmount, Bob), 9_000).ToList();   // over 2^64 units in all
         var coinbase = Transaction.Create([new(new OutPoint(default, Height), new byte[64])], outputs);
-        Assert.Equal(Fault.ExcessiveReward, SpendingRules.Check(BlockOf(coinbase), Height, View(), _claims)!.Fault);
+        Assert.Equal(Fault.ExcessiveReward, SpendingRules.Check(BlockOf(coinbase), Height, View(), _signatures)!.Fault);
         Refused(Fault.OutputsExceedInputs, Transaction.Create([new(Coin(500), default)], outputs));
     }
 
@@ -132,7 +132,7 @@ public sealed class SpendingRuleTests
         var layer = view.Above();
         var payment = Pay(coin, (Bob, 500));
         var coinbase = Transaction.CreateCoinbase(Height, Reward, Miner);
-        Assert.Null(SpendingRules.Check(BlockOf(coinbase, payment), Height, layer, _claims));
+        Assert.Null(SpendingRules.Check(BlockOf(coinbase, payment), Height, layer, _signatures));
 
         Assert.Equal(CoinStatus.Unspent, view.Find(coin).Status);
         Assert.Equal(CoinStatus.Missing, view.Find(new OutPoint(payment.Id, 0)).Status);
@@ -153,15 +153,15 @@ public sealed class SpendingRuleTests
 
     private void Refused(Fault fault, Transaction payment)
     {
-        var violation = SpendingRules.Check(payment, Height, View(), _claims, out _);
+        var violation = SpendingRules.Check(payment, Height, View(), _signatures, out _);
         Assert.Equal((fault, Rule.Spending), (violation!.Fault, violation.Rule));
         Assert.Contains(payment.Id.ToString(), violation.Detail, StringComparison.Ordinal);
     }
 
     private RuleViolation? Check(params Transaction[] payments)
     {
-        _claims.Clear();
-        return SpendingRules.Check(BlockOf([Transaction.CreateCoinbase(Height, 0, Miner), .. payments]), Height, View(), _claims);
+        _signatures.Clear();
+        return SpendingRules.Check(BlockOf([Transaction.CreateCoinbase(Height, 0, Miner), .. payments]), Height, View(), _signatures);
     }
 
     private CoinView View() => new(output => _below.GetValueOrDefault(output));

@@ -64,7 +64,7 @@ public sealed class PayCommandTests : IDisposable
         var sent = Assert.Single(_node.Waiting);
         Assert.Equal(coin, Assert.Single(sent.Inputs).Spends);
         Assert.Equal([new(150_000_000, TestBlocks.Bob), new(349_999_764, _key.Address)], sent.Outputs.Skip(1));
-        Assert.True(SignatureCheck.Verifies(new SignatureClaim(sent, 0, _key.Address)));
+        Assert.True(SignatureCheck.Verifies(new InputSignature(sent, 0, _key.Address)));
         Assert.Equal(
             $"""
             txid             {sent.Id}

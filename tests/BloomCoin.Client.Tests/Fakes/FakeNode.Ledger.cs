@@ -157,7 +157,7 @@ internal sealed partial class FakeNode
                 (at, transaction) => (Transaction: transaction, Height: (int?)at.Index))
             .Concat(Waiting.Select(transaction => (Transaction: transaction, Height: (int?)null)))
         let mark = Mark.Of(one.Transaction)
-        where mark is not null && Keys.SignatureCheck.Verifies(new Chain.Rules.SignatureClaim(one.Transaction, 0, payer))
+        where mark is not null && Keys.SignatureCheck.Verifies(new Chain.Rules.InputSignature(one.Transaction, 0, payer))
         select new FoundClaim(mark!.Value.Name, mark.Value.Digest, one.Transaction.Id)
         {
             Block = one.Height is { } height

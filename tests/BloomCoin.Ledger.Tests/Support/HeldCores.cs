@@ -24,9 +24,9 @@ internal sealed class HeldCores : Cores
         return await base.Run(work);
     }
 
-    public override async Task<int> FindInvalid(IReadOnlyList<SignatureClaim> claims)
+    public override async Task<int> FindInvalid(IReadOnlyList<InputSignature> signatures)
     {
         await (Interlocked.Exchange(ref _nextSignatures, null) ?? Task.CompletedTask);
-        return await base.FindInvalid(claims);
+        return await base.FindInvalid(signatures);
     }
 }

@@ -132,7 +132,7 @@ public sealed class WalletTests(ExplorerNode explorer)
             Assert.True(Transaction.TryParse(Convert.FromHexString(hex), out var transaction, out _));
             Assert.Equal(payment.Transaction.Inputs.Select(input => input.Spends), transaction.Inputs.Select(input => input.Spends));
             Assert.Equal(payment.Transaction.Outputs, transaction.Outputs);
-            Assert.All(transaction.Inputs, (_, input) => Assert.True(SignatureCheck.Verifies(new SignatureClaim(transaction, input, key.Address))));
+            Assert.All(transaction.Inputs, (_, input) => Assert.True(SignatureCheck.Verifies(new InputSignature(transaction, input, key.Address))));
             Assert.True(versions.Add(transaction.Version), "two payments have the same version");
         }
 

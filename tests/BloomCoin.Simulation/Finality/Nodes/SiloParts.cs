@@ -78,12 +78,13 @@ internal sealed class VirtualCores(VirtualProcess process) : Cores, ISignatureCh
         for (var index = 0; index < count; index++) work(index);
     }
 
-    public override Task<int> FindInvalid(IReadOnlyList<SignatureClaim> claims) => Run(() => Verify(claims));
+    public override Task<int> FindInvalid(IReadOnlyList<InputSignature> signatures) => Run(() => Verify(signatures));
 
-    public Task<int[]> FindInvalid(IReadOnlyList<IReadOnlyList<SignatureClaim>> transactions) =>
+    public Task<int[]> FindInvalid(IReadOnlyList<IReadOnlyList<InputSignature>> transactions) =>
         Run(() => transactions.Select(Verify).ToArray());
 
-    private static int Verify(IReadOnlyList<SignatureClaim> claims) => claims.ToList().FindIndex(claim => !SignatureCheck.Verifies(claim));
+    private static int Verify(IReadOnlyList<InputSignature> signatures) =>
+        signatures.ToList().FindIndex(one => !SignatureCheck.Verifies(one));
 }
 
 /// <summary>Passes the log of a process to the story. An exception that no fault explains fails the schedule.</summary>
