@@ -11,7 +11,7 @@ internal sealed record ResolvedTransaction(Transaction Transaction, TransactionO
 
     public bool IsComplete => Array.TrueForAll(Spent, output => output is not null);
 
-    public IEnumerable<Hash256> Payees => Transaction.Outputs.Select(output => output.Address);
+    public IEnumerable<Hash256> Payees => Transaction.Outputs.Where(output => output.Amount > 0).Select(output => output.Address);
 
     public IEnumerable<Hash256> Payers => Spent.Where(output => output is not null).Select(output => output!.Value.Address);
 

@@ -29,6 +29,9 @@ internal static class RestoredFile
     private const string Unguarded =
         "PRAGMA foreign_keys = OFF; PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; PRAGMA cache_size = -64000";
 
+    /// <summary>A larger file gets pages of twice the size, so that it can grow to 16 TiB instead of 8.</summary>
+    private const long LargeFile = 4L << 40;
+
     /// <summary>Keeps <see cref="RestoreFlag.IsForeign"/> true until the check has begun.</summary>
     private const string KeepForeign = "CREATE TABLE restore_check (id integer PRIMARY KEY); INSERT INTO restore_check VALUES (1)";
 
@@ -120,7 +123,8 @@ internal static class RestoredFile
 
             // Windows can give a file the time of creation of the one that it replaces, which would change its place after it was stored.
             if (OperatingSystem.IsWindows()) File.SetCreationTimeUtc(copy, File.GetCreationTimeUtc(file));
-            await using (var source = SqliteDataSource.WithPragmas(copy, Unguarded))
+            var pageBytes = SqliteDataSource.PageBytes * (new FileInfo(file).Length < LargeFile ? 1 : 2);
+            await using (var source = SqliteDataSource.WithPragmas(copy, $"PRAGMA page_size = {pageBytes}; {Unguarded}"))
             {
                 await new SchemaMigration(SqlDialect.Sqlite, component, scripts).Apply(source, cancellation);
                 await using var target = source.OpenAgain();

@@ -143,6 +143,7 @@ internal sealed class CoinChanges
 }
 
 /// <summary>What a run of consecutive blocks adds to the history: a row for each transaction and address, with the balance after it.</summary>
+/// <remarks>It omits <see cref="DataOutputs"/>. But a coinbase always has a row for its first address, which can hold the supply.</remarks>
 /// <param name="start">The height of the first block.</param>
 internal sealed class HistoryChanges(int start)
 {
@@ -152,6 +153,7 @@ internal sealed class HistoryChanges(int start)
     private readonly List<(TransactionPlace Place, Transaction Transaction, bool IsLast)> _transactions = [];
     private readonly Dictionary<Hash256, Transaction> _makers = [];
     private readonly List<OutPoint> _spent = [];
+    private readonly HashSet<OutPoint> _owned = [];
     private int _size;
 
     /// <summary>Whether no further block should be added.</summary>
@@ -163,8 +165,19 @@ internal sealed class HistoryChanges(int start)
     /// <summary>The outputs of earlier blocks that these blocks spend.</summary>
     public IReadOnlyList<OutPoint> Spent => _spent;
 
-    /// <summary>The addresses that the blocks pay.</summary>
-    public IEnumerable<Hash256> Payees => _makers.Values.SelectMany(maker => maker.Outputs).Select(output => output.Address).Distinct();
+    /// <summary>The addresses that get a row for an output of the blocks.</summary>
+    public IEnumerable<Hash256> Payees => _makers.Values
+        .SelectMany(maker => maker.Outputs.Where((_, index) => HasRow(maker, index))).Select(output => output.Address).Distinct();
+
+    /// <summary>The outputs of amount 0 that the blocks create.</summary>
+    public IEnumerable<OutPoint> WithoutAmount =>
+        from maker in _makers.Values
+        from output in maker.Outputs.Index()
+        where output.Item.Amount == 0
+        select new OutPoint(maker.Id, (uint)output.Index);
+
+    /// <summary>Lets some of <see cref="WithoutAmount"/> count like other outputs, because their stored rows are no data.</summary>
+    public void KeepOwners(IEnumerable<OutPoint> outputs) => _owned.UnionWith(outputs);
 
     /// <summary>Collects the changes of several blocks.</summary>
     public static HistoryChanges Of(IReadOnlyList<StoredBlock> blocks)
@@ -200,23 +213,26 @@ internal sealed class HistoryChanges(int start)
         var (rows, latest, supply) = (new List<HistoryRow>(_transactions.Count), new Dictionary<Hash256, HistoryRow>(), before.Supply);
         foreach (var (place, transaction, isLast) in _transactions)
         {
-            var first = rows.Count;
-            foreach (var output in transaction.Outputs)
+            for (var i = 0; i < transaction.Outputs.Count; i++)
             {
-                RowOf(output.Address).Receive(output.Amount);
+                var output = transaction.Outputs[i];
+                if (IsOwned(transaction, i)) RowOf(output.Address).Receive(output.Amount);
+                else if (HasRow(transaction, i)) RowOf(output.Address);
                 supply = supply?.Add(output.Amount);
             }
 
             // The inputs come last, so that no sum is negative in between.
             foreach (var input in transaction.CreatesCoins ? [] : transaction.Inputs)
             {
-                var output = _makers.TryGetValue(input.Spends.TxId, out var maker) ? maker.Outputs[(int)input.Spends.Index] : before.Spent[input.Spends];
-                RowOf(output.Address).Send(output.Amount);
-                supply = supply?.Remove(output.Amount);
+                var owned = !_makers.TryGetValue(input.Spends.TxId, out var maker) ? before.Spent[input.Spends]
+                    : IsOwned(maker, (int)input.Spends.Index) ? maker.Outputs[(int)input.Spends.Index]
+                    : null;
+                if (owned is { } output) RowOf(output.Address).Send(output.Amount);
+                supply = supply?.Remove(owned?.Amount ?? 0);
             }
 
             if (!isLast) continue;
-            for (var i = first; i < rows.Count; i++) rows[i].Supply = supply;
+            for (var i = rows.Count - 1; i >= 0 && rows[i].Place == rows[^1].Place; i--) rows[i].Supply = supply;
 
             HistoryRow RowOf(Hash256 address)
             {
@@ -230,14 +246,18 @@ internal sealed class HistoryChanges(int start)
 
         return rows;
     }
+
+    private bool IsOwned(Transaction maker, int index) => maker.Outputs[index].Amount > 0 || _owned.Contains(new(maker.Id, (uint)index));
+
+    private bool HasRow(Transaction maker, int index) => IsOwned(maker, index) || (index == 0 && maker.IsCoinbase);
 }
 
 /// <summary>What the store knows of the chain before the first block of a <see cref="HistoryChanges"/>.</summary>
 /// <param name="Supply">All unspent outputs; null if the history lacks balances there. The new rows then lack them too.</param>
-/// <param name="Spent">The outputs in <see cref="HistoryChanges.Spent"/>.</param>
+/// <param name="Spent">The outputs in <see cref="HistoryChanges.Spent"/>; null for those that are only data.</param>
 /// <param name="Balances">The unspent outputs of the payees and of the owners of <paramref name="Spent"/>. Addresses without a row have none.</param>
 internal sealed record HistoryBefore(
-    UnspentSum? Supply, IReadOnlyDictionary<OutPoint, TransactionOutput> Spent, IReadOnlyDictionary<Hash256, UnspentSum> Balances);
+    UnspentSum? Supply, IReadOnlyDictionary<OutPoint, TransactionOutput?> Spent, IReadOnlyDictionary<Hash256, UnspentSum> Balances);
 
 /// <summary>What a transaction does to an address.</summary>
 internal sealed class HistoryRow(TransactionPlace place, Hash256 txid, Hash256 address, UnspentSum? balance)
@@ -259,7 +279,7 @@ internal sealed class HistoryRow(TransactionPlace place, Hash256 txid, Hash256 a
     /// <summary>The unspent outputs of the address after the transaction; null if they are not known yet.</summary>
     public UnspentSum? Balance { get; private set; } = balance;
 
-    /// <summary>All unspent outputs after the block; null if they are not known yet, and for all but the last transaction of the block.</summary>
+    /// <summary>All unspent outputs after the block; null if they are not known yet, and in all but the last rows of the block.</summary>
     public UnspentSum? Supply { get; set; }
 
     public void Receive(ulong amount) => (_received, Balance) = (_received + amount, Balance?.Add(amount));

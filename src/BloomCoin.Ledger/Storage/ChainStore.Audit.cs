@@ -114,7 +114,7 @@ internal abstract partial class ChainStore : IAuditStore
 
     public Task<int?> CompareHistory(IReadOnlyList<StoredBlock> blocks, CancellationToken cancellation) => ReadSnapshot(async db =>
     {
-        var derived = (await DeriveHistory(db, HistoryChanges.Of(blocks)))
+        var derived = (await DeriveHistory(db, await AsStored(db, HistoryChanges.Of(blocks))))
             .Select(row => new Entry(row.Place, row.Address, row.TxId, row.Received, row.Sent, row.Balance, row.Supply)).ToHashSet();
         await foreach (var stored in db.Rows(SelectHistoryRows, EntryOf, ("@first", blocks[0].Height), ("@last", blocks[^1].Height)))
         {

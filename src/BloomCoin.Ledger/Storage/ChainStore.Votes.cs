@@ -94,8 +94,7 @@ internal abstract partial class ChainStore : IVoteStore
     }
 
     /// <summary>Saves a step that has only a state and quorums, as nearly all do.</summary>
-    protected virtual Task<int?> SaveOrdinary(ChainFence expected, FinalityWrite write, CancellationToken cancellation) =>
-        SaveAny(expected, write, cancellation);
+    protected abstract Task<int?> SaveOrdinary(ChainFence expected, FinalityWrite write, CancellationToken cancellation);
 
     protected static (string Name, object? Value)[] ParametersOf(ChainFence expected, FinalityWrite write) =>
         [("@final", write.FinalHeight), ("@hash", expected.Tip.ToArray()), ("@epoch", expected.Epoch), ("@revision", expected.Revision)];
@@ -103,23 +102,25 @@ internal abstract partial class ChainStore : IVoteStore
     private async Task<int?> SaveAny(ChainFence expected, FinalityWrite write, CancellationToken cancellation)
     {
         int? fork = null;
-        await WriteBlocks(async db =>
-        {
-            if (await db.Execute(PassFence, ParametersOf(expected, write)) != 1) return false;
-
-            await db.Execute("UPDATE finality SET state = @state", ("@state", write.State));
-            if (write.NotesRestore) await db.Execute("DELETE FROM restored");
-            if (write.StaysFinal is { } height) await db.Execute("DELETE FROM quorum WHERE height > @height", ("@height", height));
-            foreach (var quorum in write.Quorums)
-                await db.Execute(InsertQuorum, ("@height", quorum.Ballot.Height), ("@votes", quorum.ToArray()));
-            foreach (var proof in write.Amendments)
-                await db.Execute(InsertAmendment, ("@block", proof.Block.ToArray()), ("@proof", proof.Bytes.ToArray()));
-
-            var tip = (await db.First(SelectTip, TipOf))!;
-            fork = tip.Hash == write.Tip ? tip.Height : await SwitchTip(db, tip, write.Tip, expected.Epoch);
-            return true;
-        }, cancellation);
+        await WriteBlocks(async db => (fork = await WriteStep(db, expected, write)) is not null, cancellation);
         return fork;
+    }
+
+    /// <summary>Writes a step in a transaction of the writer, and returns the fork's height; null if the fence has stopped it.</summary>
+    protected async Task<int?> WriteStep(StoreSession db, ChainFence expected, FinalityWrite write)
+    {
+        if (await db.Execute(PassFence, ParametersOf(expected, write)) != 1) return null;
+
+        await db.Execute("UPDATE finality SET state = @state", ("@state", write.State));
+        if (write.NotesRestore) await db.Execute("DELETE FROM restored");
+        if (write.StaysFinal is { } height) await db.Execute("DELETE FROM quorum WHERE height > @height", ("@height", height));
+        foreach (var quorum in write.Quorums)
+            await db.Execute(InsertQuorum, ("@height", quorum.Ballot.Height), ("@votes", quorum.ToArray()));
+        foreach (var proof in write.Amendments)
+            await db.Execute(InsertAmendment, ("@block", proof.Block.ToArray()), ("@proof", proof.Bytes.ToArray()));
+
+        var tip = (await db.First(SelectTip, TipOf))!;
+        return tip.Hash == write.Tip ? tip.Height : await SwitchTip(db, tip, write.Tip, expected.Epoch);
     }
 
     public Task<int> ReadFinalHeight(CancellationToken cancellation = default) =>

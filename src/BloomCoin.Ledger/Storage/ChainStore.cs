@@ -129,7 +129,7 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore, IDatabaseS
     /// <summary>Number and sum of all unspent outputs. Reads all of them.</summary>
     private const string SumSupply = """
         SELECT count(*), CAST(coalesce(sum(amount >> 32), 0) AS bigint), CAST(coalesce(sum(amount & 4294967295), 0) AS bigint)
-        FROM coin WHERE spent_height IS NULL
+        FROM output WHERE spent_height IS NULL
         """;
 
     /// <summary>
@@ -358,6 +358,16 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore, IDatabaseS
     /// <summary>Adds rows to the history, or balances to rows of an older version.</summary>
     protected abstract Task WriteHistory(StoreSession db, HistoryChanges changes);
 
+    /// <summary>Returns those of some stored outputs that are no <see cref="DataOutputs"/>.</summary>
+    protected abstract Task<IReadOnlyList<OutPoint>> FindOwned(StoreSession db, IReadOnlyList<OutPoint> outputs);
+
+    /// <summary>Makes the history of stored blocks follow their stored outputs, which an earlier version may have written.</summary>
+    private async Task<HistoryChanges> AsStored(StoreSession db, HistoryChanges changes)
+    {
+        if (changes.WithoutAmount.ToList() is { Count: > 0 } outputs) changes.KeepOwners(await FindOwned(db, outputs));
+        return changes;
+    }
+
     private async Task<byte[]> ReadHeaderRows(string sql, int count, CancellationToken cancellation, params (string Name, object? Value)[] parameters)
     {
         if (count <= 0) return [];
@@ -444,7 +454,7 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore, IDatabaseS
             if (changes.IsFull) break;
         }
 
-        await WriteHistory(db, changes);
+        await WriteHistory(db, await AsStored(db, changes));
         await db.Execute(SetIndexed, ("@height", Math.Max(height, reach.Height)));
         return height == reach.Tip;
     }

@@ -7,7 +7,10 @@ namespace BloomCoin.Ledger.Storage;
 /// The outputs of the best chain. Spent outputs stay, with the height that spent them, so that a reorganisation can restore the outputs at
 /// any height.
 /// </summary>
-/// <remarks>Only <see cref="IChainStore.Append"/> and <see cref="IChainStore.Reorganise"/> write them, in their own transactions.</remarks>
+/// <remarks>
+/// Only <see cref="IChainStore.Append"/> and <see cref="IChainStore.Reorganise"/> write them, in their own transactions. The questions
+/// about an address omit outputs of amount 0, which are only data.
+/// </remarks>
 public interface ICoinStore
 {
     /// <summary>Reads outputs in the order given; null for an output that is not on the best chain.</summary>

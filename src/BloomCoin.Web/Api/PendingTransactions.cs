@@ -95,10 +95,10 @@ internal sealed record PendingTransaction(Hash256 Txid, TransactionFacts Facts, 
     /// <summary>Returns the transaction from the point of view of an address; null if it neither pays nor is paid.</summary>
     public HistoryFacts? For(string address)
     {
-        var (received, sent, isPart) = (0ul, 0ul, false);
-        foreach (var output in Facts.Outputs.Where(output => output.Address == address)) (received, isPart) = (received + output.Amount, true);
-        foreach (var input in Facts.Inputs.Where(input => input.Address == address)) (sent, isPart) = (sent + input.Amount!.Value, true);
-        if (!isPart) return null;
+        var (received, sent) = (0ul, 0ul);
+        foreach (var output in Facts.Outputs.Where(output => output.Address == address)) received += output.Amount;
+        foreach (var input in Facts.Inputs.Where(input => input.Address == address)) sent += input.Amount!.Value;
+        if (received == 0 && sent == 0) return null;   // an output of amount 0 is only data
         var others = (sent > 0 ? Facts.Outputs.Where(output => output.Amount > 0).Select(output => output.Address) : Facts.Inputs.Select(input => input.Address))
             .Where(other => other is not null && other != address).Distinct().Take(2).ToArray();
         return new HistoryFacts(Facts.Txid, null, Received, received, sent, Coinbase: false)

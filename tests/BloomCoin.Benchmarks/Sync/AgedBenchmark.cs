@@ -55,9 +55,10 @@ internal static class AgedBenchmark
         {
             await (await ChainStorage.OpenSqlite(folder.FullName)).DisposeAsync();
             await using var file = SqliteDataSource.ForChain(Path.Combine(folder.FullName, ChainStorage.ChainFile));
-            using var store = isBaseline ? new SqliteChainStore(file, cacheKiB: 32_000, longestLog: 8000) : new SqliteChainStore(file);
-            var stages = await Grow(store, store, pageSize: 4096, async () =>
+            using var store = isBaseline ? new SqliteChainStore(file, cacheKiB: 32_000, shortestLog: 32 << 20) : new SqliteChainStore(file);
+            var stages = await Grow(store, store, SqliteDataSource.PageBytes, async () =>
             {
+                await store.Checkpoints.Copying;
                 await using var checkpoint = file.CreateCommand("PRAGMA wal_checkpoint");
                 await checkpoint.ExecuteNonQueryAsync();
                 return Counters.Of(["self"], new FileInfo(file.Path).Length);

@@ -49,7 +49,7 @@ public sealed class RestoreCheckTests : IAsyncLifetime
     [InlineData($"UPDATE output SET amount = amount + 1 WHERE {Last}", "cannot be read")]
     [InlineData("UPDATE output SET spent_height = NULL WHERE spent_height = 4", "is not marked as spent by block 4")]
     [InlineData($"UPDATE output SET spent_height = 99 WHERE {Reward}", "no block spends 1 of the outputs")]
-    [InlineData("INSERT INTO output VALUES (999, 0, randomblob(32), x'00', 77, 9000000, 500, 0, NULL)", "no block creates 1 of")]
+    [InlineData("INSERT INTO output VALUES (999, 0, randomblob(32), x'00', 77, 9000000, 500, 0, NULL, NULL)", "no block creates 1 of")]
     [InlineData("UPDATE entry SET balance = x'ffff' WHERE height = 7", "a balance at height 7")]
     [InlineData("UPDATE entry SET supply = x'ffff' WHERE height = 8 AND supply IS NOT NULL", "a balance at height 8")]
     [InlineData("DELETE FROM entry WHERE height = 4 AND position = 0", "a balance at height 4")]

@@ -22,7 +22,7 @@ internal static class RestoredColumns
         ("history", Fate.Proved, "height position address txid received sent balance outputs supply supply_outputs"),
         ("owner", Fate.Proved, "id address"),
         ("maker", Fate.Proved, "id height is_coinbase txid"),
-        ("output", Fate.Proved, "id position txid owner_id amount height is_coinbase spent_height"),
+        ("output", Fate.Proved, "id position txid owner_id amount height is_coinbase spent_height data"),
         ("output", Fate.Derived, "prefix sort_key"),
         ("entry", Fate.Proved, "height position owner_id output_id maker_id received sent balance outputs supply supply_outputs"),
         ("quorum", Fate.Proved, "height votes"),

@@ -51,6 +51,21 @@ public sealed class SqliteEditedBackupTests : EditedBackupRules
     public Task No_cell_or_row_changes_an_answer() => AssertCellsHarmless();
 
     [Fact]
+    public async Task A_restore_gives_the_pages_of_a_new_file_to_one_with_larger_pages()
+    {
+        await using var storage = await Restore(new Statement("PRAGMA journal_mode = DELETE; PRAGMA page_size = 4096; VACUUM"));
+        await using var file = SqliteDataSource.OpenAlone(Path.Combine(Restored, "chain.db"));
+        var pageBytes = await new StoreSession(file, CancellationToken.None).First("PRAGMA page_size", row => row.GetInt32(0));
+        Assert.Equal(SqliteDataSource.PageBytes, pageBytes);
+    }
+
+    [Theory]
+    [InlineData("data = (SELECT address FROM owner WHERE id = owner_id) WHERE amount = 1000")]
+    [InlineData("data = x'00' WHERE amount = 0")]
+    public Task A_coin_that_is_hidden_as_data_is_refused_and_so_is_malformed_data(string edit) =>
+        AssertRefused($"UPDATE output SET {edit}", "output.data");
+
+    [Fact]
     public Task An_address_with_two_owners_is_refused() => AssertSplitOwnerRefused("unhex(hex(address) || '00')");
 
     [Theory]

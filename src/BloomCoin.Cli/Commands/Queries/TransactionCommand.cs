@@ -58,7 +58,8 @@ public static class TransactionText
         {
             isText = output.Amount == 0 && isText;   // the reference of the output before it
             if (isText) continue;
-            sheet.Add("  output", $"{sheet.Address(output.Address)} {sheet.Coins(output.Amount)}{(output.Change ? " change" : "")}");
+            if (output.Amount == 0) sheet.Add("  data", output.Address);
+            else sheet.Add("  output", $"{sheet.Address(output.Address)} {sheet.Coins(output.Amount)}{(output.Change ? " change" : "")}");
             isText = output.Reference is not null;
             if (isText) sheet.Add("  reference", output.Reference!);
         }

@@ -196,8 +196,8 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source) : Cha
             Add(batch, CommitDurably);
             AddBlocks(batch, placed);
             Add(batch, InsertBest, ("heights", placed.ConvertAll(row => row.Block.Height)), ("ids", placed.ConvertAll(row => row.Id)));
-            AddCoins(batch, CoinChanges.Of(blocks));
-            if (index.RecordsAffected == 1) AddHistory(batch, changes.Rows(before!));
+            AddCoins(batch, CoinChanges.Of(blocks), maySpendData: before!.Spent.Values.Contains(null));
+            if (index.RecordsAffected == 1) AddHistory(batch, changes.Rows(before));
             if (ClaimRow.Of(blocks) is { Count: > 0 } claims) Add(batch, PostgreSqlLayout.InsertClaims, ColumnsOf(claims, last.Hash));
             Add(batch, "COMMIT");   // saves a round trip. PostgreSQL skips it after an error
             await RunWithCoins(batch, cancellation);
@@ -282,7 +282,7 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source) : Cha
     protected override async Task WriteCoins(StoreSession db, CoinChanges changes)
     {
         await using var batch = BatchOf(db);
-        AddCoins(batch, changes);
+        AddCoins(batch, changes, maySpendData: true);
         if (batch.BatchCommands.Count > 0) await RunWithCoins(batch, db.Cancellation);
     }
 
@@ -304,6 +304,10 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source) : Cha
 
     protected override Task UndoCoins(StoreSession db, int height) =>
         db.Execute(PostgreSqlLayout.UndoCoins, ("@height", height));
+
+    protected override Task<IReadOnlyList<OutPoint>> FindOwned(StoreSession db, IReadOnlyList<OutPoint> outputs) => db.All(
+        PostgreSqlLayout.SelectWithOwner, row => outputs[row.GetInt32(0) - 1],
+        ("txids", Txids(outputs)), ("positions", Positions(outputs)));
 
     protected override async Task WriteHistory(StoreSession db, HistoryChanges changes)
     {
@@ -414,87 +418,5 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source) : Cha
             ("works", added.ConvertAll(row => row.Block.Work.ToArray())),
             ("headers", added.ConvertAll(row => row.Block.Bytes[..BlockHeader.Length])));
         Add(batch, InsertBodies, ("ids", ids), ("bodies", added.ConvertAll(row => row.Block.Bytes[BlockHeader.Length..])));
-    }
-
-    /// <summary>Adds the changes of the outputs to a batch, which then fails unless each spent output was unspent.</summary>
-    /// <remarks>Plain SQL cannot raise an error of its own, so the check divides by zero.</remarks>
-    private static void AddCoins(NpgsqlBatch batch, CoinChanges changes)
-    {
-        if (changes.Made.Count > 0) AddMade(batch, changes.Made);
-        AddRecords(batch, changes.Signers);
-        if (changes.Spent.Select(spent => spent.Output).ToList() is not { Count: > 0 } outputs) return;
-        Add(batch, $"WITH spent AS ({PostgreSqlLayout.SpendCoins} RETURNING 1) SELECT 1 / CAST(count(*) = @count AS integer) FROM spent",
-            ("txids", Txids(outputs)), ("positions", Positions(outputs)), ("count", outputs.Count),
-            ("heights", changes.Spent.Select(spent => spent.Height).ToArray()));
-    }
-
-    private static async Task RunWithCoins(NpgsqlBatch batch, CancellationToken cancellation)
-    {
-        try
-        {
-            await batch.ExecuteNonQueryAsync(cancellation);
-        }
-        catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.DivisionByZero)
-        {
-            throw CoinChanges.NotUnspent();
-        }
-    }
-
-    private static void AddMade(NpgsqlBatch batch, IReadOnlyDictionary<OutPoint, StoredCoin> made)
-    {
-        var outputs = made.Keys.ToList();
-        var coins = made.Values.ToList();
-        (string, object?)[] columns =
-        [
-            ("txids", Txids(outputs)),
-            ("positions", Positions(outputs)),
-            ("amounts", coins.ConvertAll(one => (long)one.Coin.Amount)),
-            ("addresses", coins.ConvertAll(one => one.Coin.Address.ToArray())),
-            ("heights", coins.ConvertAll(one => one.Coin.Height)),
-            ("coinbases", coins.ConvertAll(one => one.Coin.IsCoinbase)),
-            ("spent", coins.ConvertAll(one => one.SpentHeight)),
-        ];
-        foreach (var statement in PostgreSqlLayout.InsertCoins) Add(batch, statement, columns);
-    }
-
-    /// <summary>Adds the queries whose results <see cref="ReadBefore"/> reads.</summary>
-    private static void AddBefore(NpgsqlBatch batch, HistoryChanges changes)
-    {
-        Add(batch, SelectSupplyAt, ("height", changes.Before));
-        Add(batch, PostgreSqlLayout.SelectBefore,
-            ("txids", Txids(changes.Spent)), ("positions", Positions(changes.Spent)), ("addresses", Bytes([.. changes.Payees])), ("height", changes.Before));
-    }
-
-    private static async Task<HistoryBefore> ReadBefore(NpgsqlDataReader reader, HistoryChanges changes, CancellationToken cancellation)
-    {
-        var supply = await reader.ReadAsync(cancellation) ? StoredRows.SumOf(reader, 0) : new UnspentSum();
-        await reader.NextResultAsync(cancellation);
-
-        var (spent, balances) = (new Dictionary<OutPoint, TransactionOutput>(changes.Spent.Count), new Dictionary<Hash256, UnspentSum>());
-        while (await reader.ReadAsync(cancellation))
-        {
-            var address = StoredRows.HashOf(reader, 0);
-            if (!await reader.IsDBNullAsync(1, cancellation)) spent[changes.Spent[reader.GetInt32(1) - 1]] = new TransactionOutput((ulong)reader.GetInt64(2), address);
-            else if (StoredRows.SumOf(reader, 3) is { } balance) balances.Add(address, balance);
-        }
-
-        await StoreSession.ReadToEnd(reader, cancellation);
-        return new HistoryBefore(supply, spent, balances);
-    }
-
-    private static void AddHistory(NpgsqlBatch batch, List<HistoryRow> rows)
-    {
-        if (rows.Count == 0) return;
-        Add(batch, PostgreSqlLayout.InsertHistory,
-            ("heights", rows.ConvertAll(row => row.Place.Height)),
-            ("positions", rows.ConvertAll(row => row.Place.Position)),
-            ("addresses", rows.ConvertAll(row => row.Address.ToArray())),
-            ("txids", rows.ConvertAll(row => row.TxId.ToArray())),
-            ("received", rows.ConvertAll(row => row.Received)),
-            ("sent", rows.ConvertAll(row => row.Sent)),
-            ("balances", rows.ConvertAll(row => row.Balance?.ToBytes())),
-            ("outputs", rows.ConvertAll(row => row.Balance?.Outputs)),
-            ("supplies", rows.ConvertAll(row => row.Supply?.ToBytes())),
-            ("supplyoutputs", rows.ConvertAll(row => row.Supply?.Outputs)));
     }
 }

@@ -17,8 +17,8 @@ internal static class PostgreSqlLayout
         """;
 
     private const string Made = """
-        unnest(@txids, @positions, @amounts, @addresses, @heights, @coinbases, @spent)
-            AS a (txid, position, amount, address, height, is_coinbase, spent_height)
+        unnest(@txids, @positions, @amounts, @addresses, @heights, @coinbases, @spent, @data)
+            AS a (txid, position, amount, address, height, is_coinbase, spent_height, data)
         """;
 
     private const string Spent = "unnest(@txids, @positions, @heights) AS a (txid, position, height)";
@@ -47,7 +47,7 @@ internal static class PostgreSqlLayout
     /// <summary>Outputs with the same key are in the order in which they were stored.</summary>
     private const string SelectOwned = $"""
         SELECT txid, c.id & 1048575, amount, height, is_coinbase FROM output c JOIN maker m ON m.id = c.id >> 20
-        WHERE {OwnedByNumber} AND spent_height IS NULL
+        WHERE {OwnedByNumber} AND spent_height IS NULL AND amount > 0
         """;
 
     private const string WithBlock =
@@ -98,10 +98,19 @@ internal static class PostgreSqlLayout
         WHERE latest.height IS NULL OR latest.balance IS NOT NULL
         """;
 
-    /// <summary>Some outputs, each with its number in the list, and the balances at a height of their owners and of others.</summary>
+    /// <summary>The numbers in the list of those outputs that are no data.</summary>
+    public const string SelectWithOwner = $"""
+        {UseIndexes};
+        SELECT CAST(a.number AS integer) FROM unnest(@txids, @positions) WITH ORDINALITY AS a (txid, position, number)
+        CROSS JOIN LATERAL ({Find}) c WHERE NOT c.is_data
+        """;
+
+    /// <summary>
+    /// Some outputs, each with its number in the list, and the balances at a height of their owners and of others. Data has no amount here.
+    /// </summary>
     public const string SelectBefore = $"""
         WITH spent AS MATERIALIZED (
-            SELECT a.number, c.address, c.amount
+            SELECT a.number, c.address, CASE WHEN NOT c.is_data THEN c.amount END AS amount
             FROM unnest(@txids, @positions) WITH ORDINALITY AS a (txid, position, number) CROSS JOIN LATERAL ({Find}) c)
         SELECT address, CAST(number AS integer), amount, NULL, NULL FROM spent
         UNION ALL
@@ -112,35 +121,44 @@ internal static class PostgreSqlLayout
             WHERE owner_id = {OwnerId} AND height <= @height ORDER BY height DESC, position DESC LIMIT 1) AS latest
         """;
 
+    private const string InsertOwners =
+        "INSERT INTO owner (id, address) SELECT (SELECT coalesce(max(id), 0) FROM owner) + row_number() OVER (), address";
+
     /// <summary>The statements that add outputs, in their order.</summary>
     public static IReadOnlyList<string> InsertCoins { get; } =
     [
-        """
-        INSERT INTO owner (id, address) SELECT (SELECT coalesce(max(id), 0) FROM owner) + row_number() OVER (), address
-        FROM (SELECT DISTINCT unnest(@addresses) AS address) a WHERE (SELECT id FROM owner WHERE address = a.address) IS NULL
-        """,
+        $"{InsertOwners} FROM (SELECT DISTINCT unnest(@addresses) AS address) a WHERE {OwnerId} IS NULL",
         """
         INSERT INTO maker (id, height, is_coinbase, txid)
         SELECT (SELECT coalesce(max(id), 0) FROM maker) + row_number() OVER (), height, is_coinbase, txid
         FROM unnest(@txids, @positions, @heights, @coinbases) AS a (txid, position, height, is_coinbase) WHERE position = 0
         """,
         $"""
-        INSERT INTO output (id, owner_id, amount, sort_key, spent_height)
-        SELECT {OutputId}, {OwnerId}, amount, CASE WHEN spent_height IS NULL THEN sort_key_of(txid, position) END, spent_height
+        INSERT INTO output (id, owner_id, amount, sort_key, spent_height, data)
+        SELECT {OutputId}, {OwnerId}, amount,
+            CASE WHEN spent_height IS NULL AND data IS NULL THEN sort_key_of(txid, position) END, spent_height, data
         FROM {Made}
         """,
     ];
 
+    /// <summary>Adds the owners of the data among outputs that are about to be spent (<see cref="DataOutputs"/>).</summary>
+    public const string InsertSpenders = $"""
+        {InsertOwners} FROM (SELECT DISTINCT (SELECT data FROM output WHERE id = {OutputId}) AS address FROM {Spent} WHERE {IsPosition}) a
+        WHERE address IS NOT NULL AND {OwnerId} IS NULL
+        """;
+
     /// <summary>Marks outputs as spent, and counts those that were not.</summary>
     public const string SpendCoins = $"""
-        UPDATE output c SET spent_height = a.height, sort_key = NULL
+        UPDATE output c SET spent_height = a.height, sort_key = NULL,
+            owner_id = CASE WHEN c.data IS NULL THEN c.owner_id ELSE (SELECT id FROM owner WHERE address = c.data) END
         FROM (SELECT {OutputId} AS id, height FROM {Spent} WHERE {IsPosition} OFFSET 0) a
         WHERE c.id = a.id AND {IsUnspent}
         """;
 
     /// <summary>Restores the outputs as they were at a height.</summary>
     public const string UndoCoins = """
-        UPDATE output c SET spent_height = NULL, sort_key = sort_key_of((SELECT txid FROM maker WHERE id = c.id >> 20), c.id & 1048575)
+        UPDATE output c SET spent_height = NULL,
+            sort_key = CASE WHEN data IS NULL THEN sort_key_of((SELECT txid FROM maker WHERE id = c.id >> 20), c.id & 1048575) END
         WHERE spent_height > @height;
         DELETE FROM output c USING maker m WHERE m.height > @height AND c.id >= m.id << 20 AND c.id < (m.id + 1) << 20;
         DELETE FROM maker WHERE height > @height
@@ -167,9 +185,9 @@ internal static class PostgreSqlLayout
         WHERE (SELECT claimed FROM tip) = @last ON CONFLICT DO NOTHING
         """;
 
-    /// <summary>The amount, address, height, is_coinbase and spent_height of the output (a.txid, a.position).</summary>
+    /// <summary>The amount, address, height, is_coinbase, spent_height and is_data of the output (a.txid, a.position).</summary>
     public const string Find = $"""
-        SELECT c.amount, w.address, m.height, m.is_coinbase, c.spent_height
+        SELECT c.amount, coalesce(c.data, w.address) AS address, m.height, m.is_coinbase, c.spent_height, c.data IS NOT NULL AS is_data
         FROM maker m CROSS JOIN LATERAL (SELECT * FROM output WHERE id = (m.id << 20) + a.position OFFSET 0) c
         CROSS JOIN LATERAL (SELECT address FROM owner WHERE id = c.owner_id OFFSET 0) w
         WHERE m.txid = a.txid AND {IsPosition} OFFSET 0
@@ -180,8 +198,9 @@ internal static class PostgreSqlLayout
     {
         SelectHolder = $"""
             SELECT h.bytes, b.bytes, m.height, (
-                SELECT position FROM entry y WHERE y.owner_id = (SELECT owner_id FROM output WHERE id = m.id << 20)
-                    AND y.height = m.height AND y.maker_id = m.id LIMIT 1)
+                SELECT position FROM entry y WHERE y.height = m.height AND y.maker_id = m.id AND y.owner_id = (
+                    SELECT owner_id FROM output WHERE id >= m.id << 20 AND id < (m.id + 1) << 20 AND (data IS NULL OR m.is_coinbase)
+                    ORDER BY id LIMIT 1) LIMIT 1)
             FROM maker m {WithBlock} WHERE m.txid = @txid
             """,
     };

@@ -33,7 +33,7 @@ internal sealed class PackedBodies(StoreSession db) : IDisposable
     private const int LengthAt = sizeof(uint), ChecksumAt = 2 * sizeof(uint), MaxNumberLength = 10;
 
     private const string SelectOutputsFrom =
-        "SELECT c.amount, w.address FROM output c CROSS JOIN owner w ON w.id = c.owner_id WHERE c.id >= @first ORDER BY c.id";
+        "SELECT amount, coalesce(data, (SELECT address FROM owner WHERE id = c.owner_id)) FROM output c WHERE id >= @first ORDER BY id";
 
     private const string SelectOutPoints = """
         SELECT f.txid, c.position FROM json_each(CAST(@ids AS text)) i

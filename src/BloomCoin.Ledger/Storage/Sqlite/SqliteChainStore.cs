@@ -1,7 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Ledger.Restore;
-using BloomCoin.Peering;
 using Microsoft.Data.Sqlite;
 using static BloomCoin.Ledger.Storage.StoredRows;
 
@@ -13,9 +12,9 @@ namespace BloomCoin.Ledger.Storage;
 /// </summary>
 /// <param name="source">The file.</param>
 /// <param name="cacheKiB">The writer's page cache for the largest blocks.</param>
-/// <param name="longestLog">The most pages in the write-ahead log before they are copied into the file.</param>
-internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 64_000, int longestLog = SqliteDataSource.LongestLog)
-    : ChainStore, IDisposable
+/// <param name="shortestLog">The bytes in the write-ahead log of small blocks before they are copied into the file.</param>
+internal sealed partial class SqliteChainStore(
+    SqliteDataSource source, int cacheKiB = 64_000, long shortestLog = SqliteCheckpoints.ShortestLog) : ChainStore, IDisposable
 {
     private const string SelectBestHeight =
         "SELECT h.height FROM header h JOIN best_chain c ON c.height = h.height AND c.header_id = h.id WHERE h.hash = @hash";
@@ -56,7 +55,8 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
 
     private const string SelectHolder = $"""
         SELECT h.bytes, b.bytes, c.height, (
-            SELECT position FROM entry y WHERE y.owner_id = c.owner_id AND y.height = c.height AND y.output_id = c.id)
+            SELECT position FROM entry y WHERE y.height = c.height AND y.output_id = c.id
+                AND y.owner_id = (SELECT owner_id FROM output WHERE id >= c.id AND (data IS NULL OR is_coinbase) ORDER BY id LIMIT 1))
         FROM output c CROSS JOIN best_chain p ON p.height = c.height
         CROSS JOIN header h ON h.id = p.header_id CROSS JOIN body b ON b.header_id = h.id
         WHERE c.id = ({SqliteLedger.SelectFirst})
@@ -70,31 +70,18 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
 
     private const string DeleteTransaction = "DELETE FROM mempool WHERE txid = @txid";
 
-    /// <summary>The disk space that the largest block needs: once in the write-ahead log and once in the file.</summary>
-    private const long RequiredSpace = 2L * Constants.MaxBlockLength;
-
     private const int Busy = 5, Locked = 6, Corrupt = 11, NoDatabase = 26;   // https://www.sqlite.org/rescode.html
 
     internal static readonly LedgerStatements Statements = new() { SelectHolder = SelectHolder, CutHistory = CutHistory };
 
-    /// <summary>How long a probe waits for another write.</summary>
-    private static readonly TimeSpan UsualWrite = TimeSpan.FromSeconds(1);
-
-    private readonly SqliteWriter _writer = new(source, db =>
-        db.Execute($"PRAGMA cache_size = -{SqliteWriterCache.LeastKiB}; PRAGMA wal_autocheckpoint = {SqliteCheckpoints.ShortestLog}"));
+    private readonly SqliteWriter _writer = new(source, db => db.Execute($"PRAGMA cache_size = -{SqliteWriterCache.LeastKiB}"));
 
     private readonly SqliteWriterCache _cache = new(cacheKiB);
     private readonly SqliteReaders _readers = new(source);
     private readonly RevisionFile _revisionFile = new(source.Path);
 
-    /// <summary>The number of the last probe, which is in the file's header as its user_version.</summary>
-    private int _probes = Environment.TickCount & 0xFFFFFF;
-
-    /// <summary>The file of the waiting transactions. A probe fails when it is lost.</summary>
-    public SqliteDataSource? MempoolFile { get; init; }
-
-    /// <summary>The file of Orleans' tables, whose disk must not fill up either.</summary>
-    public SqliteDataSource? OrleansFile { get; init; }
+    /// <summary>Null until the next append. A query takes it before its first statement, so that it is not newer than the rows.</summary>
+    private volatile SqliteRecentRows? _recent;
 
     protected override LedgerStatements Ledger => Statements;
 
@@ -102,7 +89,10 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
 
     protected override RestoredRows RestoredRows => RestoredRows.Sqlite;
 
-    private SqliteCheckpoints Checkpoints => field ??= new(_writer, longestLog);
+    /// <summary>The queries of clients leave the recent rows alone, because no block needs what they read.</summary>
+    private SqliteRecentRows? Recent => ReaderQueue.IsReader ? null : _recent;
+
+    internal SqliteCheckpoints Checkpoints => field ??= new(source, _writer, shortestLog);
 
     /// <summary>
     /// Marks the database as restored if its folder has seen later votes. An emptied one is left alone: it may be for another network.
@@ -144,7 +134,7 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
         Read(db => Task.FromResult(SqliteOutlines.Read(db, SelectAncestors, query => query.With(hash).With(count))), cancellation);
 
     public override Task<IReadOnlyList<StoredCoin?>> ReadCoins(IReadOnlyList<OutPoint> outputs, CancellationToken cancellation = default) =>
-        Read(db => Task.FromResult(SqliteQueries.ReadCoins(db, outputs)), cancellation);
+        Read(db => Task.FromResult(SqliteQueries.ReadCoins(db, Recent, outputs)), cancellation);
 
     public override Task<IReadOnlyList<Unspent>> ReadLargest(
         Hash256 address, Unspent? after, int count, CancellationToken cancellation = default) =>
@@ -162,20 +152,10 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
         return Task.FromResult<IReadOnlyList<BlockPayment>>(payments);
     }, cancellation);
 
-    public override async Task<string?> ProbeWrite(CancellationToken cancellation = default)
-    {
-        await _writer.InTurn(_ => Task.FromResult(TouchFile()), cancellation, UsualWrite);
-        return null;
-    }
-
-    /// <remarks>Leaves out the write-ahead log, which fills after each start and would look like growth.</remarks>
-    public override Task<(long Size, long? Free)> ReadSpace() => Read(db => db.First(
-        "SELECT page_count * page_size FROM pragma_page_count(), pragma_page_size()",
-        row => (row.GetInt64(0), (long?)ReadFree())), CancellationToken.None);
-
     public void Dispose()
     {
         _readers.Dispose();
+        Checkpoints.Dispose();
         _writer.Dispose();
     }
 
@@ -187,26 +167,32 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
     {
         Placement.RequireChain(expected, blocks);
         SignerFilter.Follow(blocks);
-        return WriteBlocks(async db =>
+        return _writer.InTurn(async db =>
         {
-            var last = blocks[^1];
-            if (!await Move(db, expected, new ChainTip(last.Hash, last.Height, last.Work), epoch)) return false;
-            Checkpoints.FitTo(db, blocks.Sum(block => block.Transactions.Count));
-            await _cache.FitTo(db, blocks);
-            using SqliteStatement best = new(db, InsertBest), body = new(db, InsertBody);
-            using var ledger = new SqliteLedger(db);
-            var placed = await InsertHeaders(db, blocks);
-            ledger.Write(CoinChanges.Of(blocks));
-            foreach (var (stored, id, _, isNew) in placed)
+            var (last, recent) = (blocks[^1], _recent is { } kept && kept.IsAt(expected?.Hash) ? kept : new SqliteRecentRows());
+            var (coins, claims) = (CoinChanges.Of(blocks), (List<PayerClaim>?)null);
+            var isMoved = false;
+            try
             {
-                best.With(stored.Height).With(id).Run();
-                if (isNew) body.With(id).With(PackedBodies.Pack(stored.Block, ledger.FirstOutputOf)).Run();
+                isMoved = await Transact(db, async _ =>
+                {
+                    if (!await Move(db, expected, new ChainTip(last.Hash, last.Height, last.Work), epoch)) return false;
+                    using var ledger = new SqliteLedger(db, recent, expected?.Hash);
+                    await WriteBest(db, ledger, blocks, coins);
+                    if (await db.Execute(MoveIndexed, ("@hash", last.Hash.ToArray()), ("@expected", expected?.Hash.ToArray())) != 1)
+                        return true;
+                    ledger.Write(HistoryChanges.Of(blocks), await SupplyAt(db, blocks[0].Height - 1));
+                    claims = SqliteClaims.Write(db, ledger, ClaimRow.Of(blocks), last.Hash);
+                    return true;
+                });
+                return isMoved;
             }
-
-            if (await db.Execute(MoveIndexed, ("@hash", last.Hash.ToArray()), ("@expected", expected?.Hash.ToArray())) != 1) return true;
-            ledger.Write(HistoryChanges.Of(blocks), await SupplyAt(db, blocks[0].Height - 1));
-            SqliteClaims.Write(db, ClaimRow.Of(blocks), last.Hash);
-            return true;
+            finally
+            {
+                // An append that has left the history or the claims behind does not know how they change.
+                if (isMoved && claims is not null) recent.MoveTo(last.Hash, coins.Spent.Select(spent => spent.Output), claims);
+                _recent = isMoved && claims is not null ? recent : null;
+            }
         }, cancellation);
     }
 
@@ -232,19 +218,22 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
 
     protected override Task<string?> ReadPlace(StoreSession db) => Task.FromResult<string?>(SqlitePlace.Of(source.Path));
 
-    protected override void OnSaved(long revision, FinalityWrite write)
-    {
-        _revisionFile.Write(revision);
-        if (write.Quorums.Count > 0) _ = Checkpoints.RunIfNearlyFull();
-    }
+    protected override void OnSaved(long revision, FinalityWrite write) => _revisionFile.Write(revision);
 
-    protected override Task<bool> WriteBlocks(Func<StoreSession, Task<bool>> write, CancellationToken cancellation) => _writer.InTurn(async db =>
+    protected override Task<bool> WriteBlocks(Func<StoreSession, Task<bool>> write, CancellationToken cancellation) =>
+        _writer.InTurn(db =>
+        {
+            _recent = null;
+            return Transact(db, write);
+        }, cancellation);
+
+    /// <remarks>Such a step changes no output, so the recent rows stay.</remarks>
+    protected override async Task<int?> SaveOrdinary(ChainFence expected, FinalityWrite write, CancellationToken cancellation)
     {
-        using var transaction = new PreparedTransaction(db, isImmediate: true);
-        if (!await write(db)) return false;
-        transaction.Commit();
-        return true;
-    }, cancellation);
+        int? fork = null;
+        await _writer.InTurn(db => Transact(db, async _ => (fork = await WriteStep(db, expected, write)) is not null), cancellation);
+        return fork;
+    }
 
     protected override async Task<object?> Write(WriterEpoch? writer, IReadOnlyList<Statement> statements, CancellationToken cancellation)
     {
@@ -292,11 +281,12 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
     }
 
     protected override Task<IReadOnlyList<TransactionPlace?>?> FindClaims(StoreSession db, IReadOnlyList<PayerClaim> claims) =>
-        Task.FromResult(SqliteClaims.Find(db, claims));
+        Task.FromResult(SqliteClaims.Find(db, Recent, claims));
 
     protected override Task WriteClaims(StoreSession db, IReadOnlyList<ClaimRow> claims, Hash256 last)
     {
-        SqliteClaims.Write(db, claims, last);
+        using var ledger = new SqliteLedger(db);
+        SqliteClaims.Write(db, ledger, claims, last);
         return Task.CompletedTask;
     }
 
@@ -313,6 +303,12 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
         await foreach (var block in BestBlocks(db, height + 1, int.MaxValue)) ledger.Undo(block);
     }
 
+    protected override Task<IReadOnlyList<OutPoint>> FindOwned(StoreSession db, IReadOnlyList<OutPoint> outputs)
+    {
+        using var ledger = new SqliteLedger(db);
+        return Task.FromResult<IReadOnlyList<OutPoint>>([.. outputs.Where(output => ledger.Find(output) is { IsData: false })]);
+    }
+
     protected override async Task WriteHistory(StoreSession db, HistoryChanges changes)
     {
         using var ledger = new SqliteLedger(db);
@@ -323,6 +319,31 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
     {
         using var ledger = new SqliteLedger(db);
         return ledger.Derive(changes, await SupplyAt(db, changes.Before));
+    }
+
+    /// <summary>Commits if <paramref name="write"/> returns true. Runs in the writer's turn.</summary>
+    private async Task<bool> Transact(StoreSession db, Func<StoreSession, Task<bool>> write)
+    {
+        using var transaction = new PreparedTransaction(db, isImmediate: true);
+        if (!await write(db)) return false;
+        transaction.Commit();
+        Checkpoints.StartIfFull(db);
+        return true;
+    }
+
+    /// <summary>Stores blocks and their outputs at the end of the best chain.</summary>
+    private async Task WriteBest(StoreSession db, SqliteLedger ledger, IReadOnlyList<StoredBlock> blocks, CoinChanges coins)
+    {
+        await Checkpoints.FitTo(db, blocks.Sum(block => block.Transactions.Count));
+        await _cache.FitTo(db, blocks);
+        using SqliteStatement best = new(db, InsertBest), body = new(db, InsertBody);
+        var placed = await InsertHeaders(db, blocks);
+        ledger.Write(coins);
+        foreach (var (stored, id, _, isNew) in placed)
+        {
+            best.With(stored.Height).With(id).Run();
+            if (isNew) body.With(id).With(PackedBodies.Pack(stored.Block, ledger.FirstOutputOf)).Run();
+        }
     }
 
     /// <summary>Stores the best chain's blocks above a height plain. All must be done before any of their outputs is deleted.</summary>
@@ -370,55 +391,6 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
         {
             command?.Dispose();
         }
-    }
-
-    /// <summary>
-    /// Writes a number to the first page of the file, and reads it from the file that is at the path. The write reaches only the
-    /// write-ahead log, which reuses its old pages. So the free space and the checkpoints are checked too.
-    /// </summary>
-    private bool TouchFile()
-    {
-        MempoolFile?.RequireFile();
-        using var connection = source.OpenConnection();
-        var patience = Execute(connection, "PRAGMA busy_timeout");
-        connection.DefaultTimeout = (int)UsualWrite.TotalSeconds;
-        Execute(connection, "PRAGMA busy_timeout = 0");
-        try
-        {
-            using (Commits.Begin()) Execute(connection, $"PRAGMA user_version = {++_probes}");
-        }
-        catch (SqliteException e) when (IsLock(e))
-        {
-            throw new ChainStoreException("another program holds the lock on the database: close it", isTransient: true, e) { Condition = ConditionKind.TipHeld };
-        }
-        finally
-        {
-            Execute(connection, $"PRAGMA busy_timeout = {patience}");   // the connection returns to the pool
-        }
-
-        using (var again = source.OpenAgain()) source.RequireFile(isSame: Execute(again, "PRAGMA user_version") is long probe && probe == _probes);
-
-        if (ReadFree() is < RequiredSpace and var free)
-        {
-            throw new ChainStoreException(
-                $"the disk of the data folder has {free >> 20} MiB left, and a block may need {RequiredSpace >> 20}", false, null);
-        }
-
-        foreach (var file in (SqliteDataSource?[])[source, MempoolFile, OrleansFile]) file?.CheckDisk();
-        return true;
-    }
-
-    /// <summary>Returns the free bytes of the fullest disk among those of the data folder and its databases.</summary>
-    private long ReadFree() => new[] { source.Path, MempoolFile?.Path, OrleansFile?.Path, Path.GetDirectoryName(source.Path) }
-        .Where(Path.Exists).Min(path => DiskSpace.ReadFree(path!));
-
-    private static object? Execute(SqliteConnection connection, string pragma)
-    {
-        using var command = connection.CreateCommand();
-#pragma warning disable CA2100 // The text contains at most a number of this class.
-        command.CommandText = pragma;
-#pragma warning restore CA2100
-        return command.ExecuteScalar();
     }
 
     private static bool IsLock(SqliteException e) => e.SqliteErrorCode is Busy or Locked;

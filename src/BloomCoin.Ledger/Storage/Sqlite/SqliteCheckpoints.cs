@@ -3,48 +3,91 @@ using SQLitePCL;
 
 namespace BloomCoin.Ledger.Storage;
 
-/// <summary>Decides when the chain's write-ahead log is copied into its file.</summary>
+/// <summary>Copies the chain's write-ahead log into its file, while the writer goes on.</summary>
 /// <remarks>
-/// SQLite does that in the commit that fills the log, which usually stores a block that the votes wait for. After a final block, the writer
-/// is idle until the next one. So a log that is nearly full is copied then.
+/// The longer the log, the more changes of a page are copied as one. SQLite itself would copy it in the commit that fills it, which usually
+/// stores a block that the votes wait for. So a connection of this class does that. The log can only begin anew when all of it is copied,
+/// so the last few pages take a turn of the writer. If the log reaches twice its length meanwhile, SQLite copies the rest in a commit.
 /// </remarks>
+/// <param name="source">The file.</param>
 /// <param name="writer">The writer of the chain.</param>
-/// <param name="longestLog">The most pages in the log.</param>
-internal sealed class SqliteCheckpoints(SqliteWriter writer, int longestLog)
+/// <param name="shortestLog">The bytes of the log for small appends.</param>
+internal sealed class SqliteCheckpoints(SqliteDataSource source, SqliteWriter writer, long shortestLog) : IDisposable
 {
-    /// <summary>
-    /// The log holds about four appends, and at least 32 MB, so that a page which several appends have changed is copied once. A long log
-    /// of small appends would make one block wait for the pages of hundreds.
-    /// </summary>
-    public const int ShortestLog = 8000, PagesPerTransaction = 16;
+    /// <summary>The bytes of the log. Between these limits, it holds about eight appends.</summary>
+    public const long ShortestLog = 128 << 20, LongestLog = 256 << 20;
 
-    /// <summary>The pages that the next block may need. One with 20 payments changes 200 pages of an aged chain.</summary>
-    private const int Reserve = 500;
+    private const int PagesPerTransaction = 64;
 
-    /// <summary>The pages at which the log is full. Only the writer's turns use this field.</summary>
-    private int _limit = ShortestLog;
+    /// <summary>The pages that may be left for the writer's turn, and the attempts to get there.</summary>
+    private const int FewPages = 500, MaxPasses = 4;
+
+    private const int OnlyCount = -1;   // SQLITE_CHECKPOINT_NOOP
+
+    /// <summary>Is opened together with the writer's, because another file may be at the path later.</summary>
+    private SqliteConnection? _connection;
+
+    private int _pageBytes, _fullPages;
+
+    /// <summary>The running or last copy. It never fails, and no caller has to wait for it, because the log is durable.</summary>
+    public Task Copying { get; private set; } = Task.CompletedTask;
 
     /// <summary>Fits the length of the log to an append, in the turn of that append.</summary>
-    public void FitTo(StoreSession db, int transactions)
+    public async Task FitTo(StoreSession db, int transactions)
     {
-        _limit = Math.Clamp(transactions * PagesPerTransaction, ShortestLog, longestLog);
-        raw.sqlite3_wal_autocheckpoint(((SqliteConnection)db.Connection).Handle, _limit);
+        _connection ??= source.OpenAgain();
+        if (_pageBytes == 0) _pageBytes = await db.First("PRAGMA page_size", row => row.GetInt32(0));
+        _fullPages = (int)Math.Clamp((long)transactions * PagesPerTransaction, shortestLog / _pageBytes, LongestLog / _pageBytes);
+        raw.sqlite3_wal_autocheckpoint(HandleOf(db), 2 * _fullPages);
     }
 
-    /// <summary>Takes the writer's next turn. No caller has to wait for it, because the log is durable.</summary>
-    public async Task RunIfNearlyFull()
+    /// <summary>Starts a copy if the log is full. Runs in the writer's turn, after a commit.</summary>
+    public void StartIfFull(StoreSession db)
+    {
+        if (_connection is null || !Copying.IsCompleted) return;
+        raw.sqlite3_wal_checkpoint_v2(HandleOf(db), "main", OnlyCount, out var pages, out _);
+        if (pages < _fullPages) return;
+        using var unrelated = ExecutionContext.SuppressFlow();
+        Copying = Task.Factory.StartNew(Copy, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).Unwrap();
+    }
+
+    public void Dispose()
+    {
+        Copying.GetAwaiter().GetResult();
+        _connection?.Dispose();
+    }
+
+    private static sqlite3 HandleOf(StoreSession db) => ((SqliteConnection)db.Connection).Handle!;
+
+    /// <summary>Runs a checkpoint that waits for nobody, and returns the pages of the log and how many of them are copied.</summary>
+    private static (int Pages, int Copied) Run(SqliteConnection connection, string mode)
+    {
+#pragma warning disable CA2100 // The mode is a constant.
+        using var checkpoint = new SqliteCommand($"PRAGMA wal_checkpoint({mode})", connection);
+#pragma warning restore CA2100
+        using var row = checkpoint.ExecuteReader();
+        row.Read();
+        return (row.GetInt32(1), row.GetInt32(2));
+    }
+
+    private async Task Copy()
     {
         try
         {
-            await writer.InTurn(async db =>
+            for (var pass = 0; pass < MaxPasses; pass++)
             {
-                var pages = await db.First("PRAGMA wal_checkpoint(NOOP)", row => row.GetInt32(1));
-                return pages < _limit - Reserve ? 0 : await db.Execute("PRAGMA wal_checkpoint(PASSIVE)");
-            }, CancellationToken.None).ConfigureAwait(false);
+                var before = Run(_connection!, "NOOP");
+                if (before.Pages - before.Copied <= FewPages) break;
+                if (Run(_connection!, "PASSIVE").Copied == before.Copied) return;   // a long reader, such as a backup, needs the log
+                SqliteVfs.SyncFile(_connection!);   // SQLite leaves that to the checkpoint that reaches the end of the log
+            }
+
+            await writer.InTurn(db => Task.FromResult(Run((SqliteConnection)db.Connection, "PASSIVE")), CancellationToken.None)
+                .ConfigureAwait(false);
         }
-        catch (Exception exception) when (exception is ChainStoreException or ObjectDisposedException)
+        catch (Exception exception) when (exception is SqliteException or ChainStoreException or ObjectDisposedException)
         {
-            // SQLite tries again when the log is full. DiskErrors has recorded an I/O error.
+            // The next commit tries again. DiskErrors has recorded an I/O error.
         }
     }
 }

@@ -10,8 +10,9 @@ namespace BloomCoin.Ledger.Storage;
 /// <summary>The data source of one SQLite file. Its pooled connections all get the same pragmas.</summary>
 public sealed class SqliteDataSource : DbDataSource
 {
-    /// <summary>The pages at which any connection copies the write-ahead log of the chain into its file: 256 MB.</summary>
-    internal const int LongestLog = 64_000;
+    /// <summary>The page size of a new file. A payment changes a few bytes in several pages, and the log gets whole pages.</summary>
+    /// <remarks>A file keeps its page size. SQLite's own is 4 096, and a file has at most 2^32 pages.</remarks>
+    internal const int PageBytes = 2048;
 
     /// <summary>Seconds that a command waits for a lock before it fails with SQLITE_BUSY.</summary>
     private const int LockTimeout = 5;
@@ -65,10 +66,11 @@ public sealed class SqliteDataSource : DbDataSource
     private bool HasTriggers { get; init; }
 
     /// <summary>Creates the data source of the chain. A commit is on the disk when it returns (synchronous=FULL).</summary>
-    /// <remarks>The writer of blocks usually shortens the write-ahead log. After a migration, the log shrinks to 256 MB.</remarks>
+    /// <remarks><see cref="SqliteCheckpoints"/> usually shortens the write-ahead log. A longer one shrinks to 256 MB afterwards.</remarks>
     public static SqliteDataSource ForChain(string file) => new(
         file,
-        $"PRAGMA busy_timeout=5000; PRAGMA synchronous=FULL; PRAGMA wal_autocheckpoint={LongestLog}; PRAGMA journal_size_limit=268435456; "
+        $"PRAGMA busy_timeout=5000; PRAGMA synchronous=FULL; PRAGMA journal_size_limit={SqliteCheckpoints.LongestLog}; "
+            + $"PRAGMA wal_autocheckpoint={2 * SqliteCheckpoints.LongestLog / PageBytes}; "
             + "PRAGMA cache_size=-4000;");   // for readers, whose caches each commit empties
 
     /// <summary>Creates the data source of the waiting transactions. A commit is on the disk when it returns.</summary>
@@ -116,7 +118,7 @@ public sealed class SqliteDataSource : DbDataSource
         await using var connection = new SqliteConnection(new SqliteConnectionStringBuilder(ConnectionString) { Mode = SqliteOpenMode.ReadWriteCreate, Pooling = false }.ToString());
         await connection.OpenAsync(cancellation);
         await using var command = connection.CreateCommand();
-        command.CommandText = "PRAGMA journal_mode=WAL";
+        command.CommandText = $"PRAGMA page_size={PageBytes}; PRAGMA journal_mode=WAL";
         await command.ExecuteNonQueryAsync(cancellation);
         if (!hasLog) return;
         await using var exclusive = await connection.BeginTransactionAsync(cancellation);

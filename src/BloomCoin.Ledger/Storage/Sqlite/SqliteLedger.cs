@@ -6,7 +6,10 @@ namespace BloomCoin.Ledger.Storage;
 /// The outputs and the history on SQLite, during one transaction. Their rows name addresses and transactions by numbers, which this class looks up once
 /// each.
 /// </summary>
-internal sealed class SqliteLedger(StoreSession db) : IDisposable
+/// <param name="db">The transaction.</param>
+/// <param name="recent">What is known at the tip before an append, which adds its owners and balances; otherwise an empty object.</param>
+/// <param name="tip">That tip.</param>
+internal sealed class SqliteLedger(StoreSession db, SqliteRecentRows recent, Hash256? tip) : IDisposable
 {
     /// <summary>The id of the first output of the transaction @txid. The plus sign keeps SQLite from replacing the indexed expression by a constant.</summary>
     internal const string SelectFirst = "SELECT id FROM output WHERE txid IS NOT NULL AND substr(txid, 1, 6) = substr(@txid, 1, 6) AND +txid = @txid";
@@ -14,17 +17,18 @@ internal sealed class SqliteLedger(StoreSession db) : IDisposable
     /// <summary>If the transaction has fewer outputs, the id is that of another one's output, at a lower position.</summary>
     internal const string IsOutput = $"c.id = ({SelectFirst}) + @position AND c.position = @position";
 
-    private const string SelectOutput =
-        $"SELECT c.amount, w.address, c.height, c.is_coinbase, c.spent_height, c.id, w.id FROM output c JOIN owner w ON w.id = c.owner_id WHERE {IsOutput}";
+    private const string SelectOutput = $"SELECT {OutputRow.Columns} FROM output c JOIN owner w ON w.id = c.owner_id WHERE {IsOutput}";
 
     private const string InsertOutput = """
-        INSERT INTO output (position, txid, spent_height, prefix, owner_id, amount, height, is_coinbase)
+        INSERT INTO output (position, txid, spent_height, prefix, owner_id, amount, height, is_coinbase, data)
         VALUES (@position, iif(@position = 0, @txid, NULL), @spent, iif(@spent IS NULL, substr(@txid, 1, 6), NULL),
-            @owner, @amount, @height, @coinbase)
+            @owner, @amount, @height, @coinbase, @data)
         """;
 
     /// <summary>The height takes the space of the prefix, so the row stays on its page.</summary>
     private const string SpendOutput = "UPDATE output SET spent_height = @height, prefix = NULL WHERE id = @id";
+
+    private const string SetOwner = "UPDATE output SET owner_id = @owner WHERE id = @id";
 
     private const string UnspendOutput = $"UPDATE output AS c SET spent_height = NULL, prefix = substr(@txid, 1, 6) WHERE {IsOutput}";
 
@@ -45,34 +49,40 @@ internal sealed class SqliteLedger(StoreSession db) : IDisposable
 
     private readonly SqliteStatement _selectOutput = new(db, SelectOutput), _selectFirst = new(db, SelectFirst);
     private readonly SqliteStatement _selectOwner = new(db, SelectOwner), _insertOwner = new(db, InsertOwner);
-    private readonly Dictionary<Hash256, long> _owners = [], _firstOutputs = [];
-    private readonly Dictionary<OutPoint, TransactionOutput> _spent = [];
+    private readonly Dictionary<Hash256, long> _owners = recent.Owners, _firstOutputs = [];
+    private readonly Dictionary<OutPoint, OutputRow> _spent = [];
 
-    /// <summary>Returns an output; null if it is not on the best chain.</summary>
-    public StoredCoin? Find(OutPoint output)
+    public SqliteLedger(StoreSession db)
+        : this(db, new SqliteRecentRows(), tip: null)
     {
-        var row = _selectOutput;
-        if (!row.With(output.TxId).With(output.Index).Run()) return null;
-        var coin = new Coin((ulong)row.Number(0), new Hash256(row.Bytes(1)), checked((int)row.Number(2)), row.Number(3) != 0);
-        return new StoredCoin(coin, row.IsNull(4) ? null : checked((int)row.Number(4)));
+    }
+
+    /// <summary>Returns the row of an output; null if it is not on the best chain.</summary>
+    public OutputRow? Find(OutPoint output)
+    {
+        if (_spent.TryGetValue(output, out var known)) return known;
+        return _selectOutput.With(output.TxId).With(output.Index).Run() ? OutputRow.Read(_selectOutput) : null;
     }
 
     public void Write(CoinChanges changes)
     {
-        using SqliteStatement spend = new(db, SpendOutput), insert = new(db, InsertOutput);
+        using SqliteStatement spend = new(db, SpendOutput), insert = new(db, InsertOutput), setOwner = new(db, SetOwner);
         _spent.EnsureCapacity(changes.Spent.Count);
         foreach (var (output, height) in changes.Spent)
         {
-            if (Find(output) is not { SpentHeight: null, Coin: var coin }) continue;
-            (_spent[output], _owners[coin.Address]) = (new(coin.Amount, coin.Address), _selectOutput.Number(6));
-            _firstOutputs[output.TxId] = _selectOutput.Number(5) - output.Index;
-            spend.With(height).With(_selectOutput.Number(5)).Run();
+            if ((recent.FindUnspent(tip, output) ?? Find(output)) is not { Stored: { SpentHeight: null, Coin: var coin } } row) continue;
+            (_spent[output], _firstOutputs[output.TxId]) = (row with { Stored = new(coin, height) }, row.Id - output.Index);
+            spend.With(height).With(row.Id).Run();
+            if (row.IsData) setOwner.With(OwnerOf(coin.Address)).With(row.Id).Run();
+            else _owners[coin.Address] = row.OwnerId;
         }
 
         if (_spent.Count != changes.Spent.Count) throw CoinChanges.NotUnspent();
-        foreach (var (output, (coin, spentHeight)) in changes.Made)
+        foreach (var (output, made) in changes.Made)
         {
-            var id = insert.With(output.Index).With(output.TxId).With(spentHeight).With(OwnerOf(coin.Address)).With((long)coin.Amount).With(coin.Height).With(coin.IsCoinbase).Insert();
+            var (coin, owner) = (made.Coin, OwnerOf(DataOutputs.OwnerOf(output, made)));
+            var id = insert.With(output.Index).With(output.TxId).With(made.SpentHeight).With(owner).With((long)coin.Amount)
+                .With(coin.Height).With(coin.IsCoinbase).With(DataOutputs.DataOf(coin)).Insert();
             if (output.Index == 0) _firstOutputs[output.TxId] = id;
         }
 
@@ -87,6 +97,8 @@ internal sealed class SqliteLedger(StoreSession db) : IDisposable
         {
             replace.With(row.Place.Height).With(row.Place.Position).With(OwnerOf(row.Address)).With(FirstOutputOf(row.TxId))
                 .With(row.Received).With(row.Sent).With(row.Balance).With(row.Supply).Run();
+            if (row.Balance is { } balance) recent.Balances[row.Address] = balance;
+            else recent.Balances.Remove(row.Address);
         }
     }
 
@@ -95,19 +107,23 @@ internal sealed class SqliteLedger(StoreSession db) : IDisposable
     /// <param name="supply">See <see cref="HistoryBefore.Supply"/>.</param>
     public List<HistoryRow> Derive(HistoryChanges changes, UnspentSum? supply)
     {
+        var spent = new Dictionary<OutPoint, TransactionOutput?>(changes.Spent.Count);
         foreach (var output in changes.Spent)
         {
-            if (!_spent.ContainsKey(output) && Find(output) is { Coin: var coin }) _spent[output] = new(coin.Amount, coin.Address);
+            if (Find(output) is { } row) spent[output] = row.Owned;
         }
 
         using var latest = new SqliteStatement(db, SelectBalanceAt);
         var balances = new Dictionary<Hash256, UnspentSum>();
-        foreach (var address in supply is null ? [] : changes.Payees.Union(_spent.Values.Select(output => output.Address)))
+        var payers = spent.Values.Where(output => output is not null).Select(output => output!.Value.Address);
+        foreach (var address in supply is null ? [] : changes.Payees.Union(payers))
         {
-            if (latest.With(OwnerOf(address)).With(changes.Before).Run()) balances[address] = new(UnspentSum.AmountOf(latest.Bytes(0)), latest.Number(1));
+            if (recent.Balances.TryGetValue(address, out var balance)) balances[address] = balance;
+            else if (latest.With(OwnerOf(address)).With(changes.Before).Run())
+                balances[address] = new(UnspentSum.AmountOf(latest.Bytes(0)), latest.Number(1));
         }
 
-        return changes.Rows(new HistoryBefore(supply, _spent, balances));
+        return changes.Rows(new HistoryBefore(supply, spent, balances));
     }
 
     /// <summary>Deletes the outputs that a block has created, and restores those that it has spent, if they still exist.</summary>
@@ -129,7 +145,8 @@ internal sealed class SqliteLedger(StoreSession db) : IDisposable
         _insertOwner.Dispose();
     }
 
-    private long OwnerOf(Hash256 address) => _owners.TryGetValue(address, out var id)
+    /// <summary>Returns the id of an address, and adds it if it is new.</summary>
+    public long OwnerOf(Hash256 address) => _owners.TryGetValue(address, out var id)
         ? id
         : _owners[address] = _selectOwner.With(address).Run() ? _selectOwner.Number(0) : _insertOwner.With(address).Insert();
 
@@ -138,4 +155,21 @@ internal sealed class SqliteLedger(StoreSession db) : IDisposable
         _firstOutputs.TryGetValue(txid, out var id) ? id
         : _selectFirst.With(txid).Run() ? _selectFirst.Number(0)
         : throw new ChainStoreException($"the outputs in the chain store do not match its blocks: those of {txid} are missing", isTransient: false, null);
+}
+
+/// <summary>An output with the numbers of its row and of its owner's row.</summary>
+internal readonly record struct OutputRow(StoredCoin Stored, long Id, long OwnerId, bool IsData)
+{
+    /// <summary>What <see cref="Read"/> needs first in a row, from an output c and its owner w.</summary>
+    public const string Columns =
+        "c.amount, coalesce(c.data, w.address), c.height, c.is_coinbase, c.spent_height, c.id, w.id, c.data IS NOT NULL";
+
+    /// <summary>The output as the history counts it; null if it is only data.</summary>
+    public TransactionOutput? Owned => IsData ? null : new(Stored.Coin.Amount, Stored.Coin.Address);
+
+    public static OutputRow Read(SqliteStatement row)
+    {
+        var coin = new Coin((ulong)row.Number(0), new Hash256(row.Bytes(1)), checked((int)row.Number(2)), row.Number(3) != 0);
+        return new(new(coin, row.IsNull(4) ? null : checked((int)row.Number(4))), row.Number(5), row.Number(6), row.Number(7) != 0);
+    }
 }

@@ -13,8 +13,8 @@ internal static class SqliteQueries
     /// Finds ranges of outputs. Each number of @ranges is the first position times 1024, plus the count of further outputs. If a
     /// transaction has fewer outputs, the ids are those of another one's outputs, at lower positions.
     /// </summary>
-    private const string SelectRanges = """
-        SELECT r.key, c.position, c.amount, w.address, c.height, c.is_coinbase, c.spent_height
+    private const string SelectRanges = $"""
+        SELECT {OutputRow.Columns}, r.key, c.position
         FROM json_each(CAST(@ranges AS text)) r
         CROSS JOIN output f ON f.txid IS NOT NULL AND substr(f.txid, 1, 6) = substr(@txids, r.key * 32 + 1, 6)
             AND +f.txid = substr(@txids, r.key * 32 + 1, 32)
@@ -25,8 +25,9 @@ internal static class SqliteQueries
     /// <summary>The id of the last output of the previous page. It has none if its block was undone since.</summary>
     private const string After = $"({SqliteLedger.SelectFirst}) + @position";
 
-    private const string Owned =
-        "SELECT txid, position, amount, height, is_coinbase, id FROM coin WHERE address = @address AND spent_height IS NULL";
+    private const string Owned = """
+        SELECT txid, position, amount, height, is_coinbase, id FROM coin WHERE address = @address AND spent_height IS NULL AND amount > 0
+        """;
 
     /// <remarks>
     /// SQLite does not search an index for a pair of values that ends in the id, so the rest of the previous page's group is a query of
@@ -59,10 +60,34 @@ internal static class SqliteQueries
         "SELECT h.bytes FROM best_chain c CROSS JOIN header h ON h.id = c.header_id WHERE c.height = @height";
 
     /// <summary>Returns outputs in the order of the request; null for one that is not on the best chain.</summary>
-    public static IReadOnlyList<StoredCoin?> ReadCoins(StoreSession db, IReadOnlyList<OutPoint> outputs)
+    public static IReadOnlyList<StoredCoin?> ReadCoins(StoreSession db, SqliteRecentRows? recent, IReadOnlyList<OutPoint> outputs)
+    {
+        var (coins, unknown, tip) = (new StoredCoin?[outputs.Count], new List<int>(), ReadTip(db));
+        for (var i = 0; i < coins.Length; i++)
+        {
+            if ((coins[i] = recent?.FindUnspent(tip, outputs[i])?.Stored) is null) unknown.Add(i);
+        }
+
+        foreach (var (index, row) in ReadRows(db, unknown.ConvertAll(i => outputs[i])))
+        {
+            coins[unknown[index]] ??= row.Stored;
+            if (row.Stored.SpentHeight is null) recent?.AddUnspent(tip, outputs[unknown[index]], row);
+        }
+
+        return coins;
+    }
+
+    /// <summary>Returns the hash of the tip that a transaction sees; zeros while the store is empty.</summary>
+    public static Hash256 ReadTip(StoreSession db)
+    {
+        using var tip = new SqliteStatement(db, "SELECT hash FROM tip");
+        return tip.Run() && !tip.IsNull(0) ? new Hash256(tip.Bytes(0)) : default;
+    }
+
+    /// <summary>Returns the outputs of the best chain, each with its index in the request.</summary>
+    private static IEnumerable<(int Index, OutputRow Row)> ReadRows(StoreSession db, List<OutPoint> outputs)
     {
         using var row = new SqliteStatement(db, SelectRanges);
-        var coins = new StoredCoin?[outputs.Count];
         for (var start = 0; start < outputs.Count; start += Batch)
         {
             var (end, firsts, ranges) = (Math.Min(outputs.Count, start + Batch), new List<int>(), new List<long>());
@@ -81,13 +106,10 @@ internal static class SqliteQueries
             row.WithJson(ranges).With(Hash256.Join([.. firsts.Select(first => outputs[first].TxId)]));
             while (row.Run())
             {
-                var first = firsts[(int)row.Number(0)];
-                var coin = new Coin((ulong)row.Number(2), new Hash256(row.Bytes(3)), checked((int)row.Number(4)), row.Number(5) != 0);
-                coins[first + row.Number(1) - outputs[first].Index] ??= new(coin, row.IsNull(6) ? null : checked((int)row.Number(6)));
+                var first = firsts[(int)row.Number(8)];
+                yield return ((int)(first + row.Number(9) - outputs[first].Index), OutputRow.Read(row));
             }
         }
-
-        return coins;
     }
 
     public static IReadOnlyList<Unspent> ReadLargest(StoreSession db, Hash256 address, Unspent? after, int count)

@@ -14,7 +14,7 @@ internal static class SqliteSigners
         using var insert = new SqliteStatement(db, InsertRecord);
         foreach (var (signers, input, place) in rows)
         {
-            var payer = ledger.Find(input)?.Coin.Address ?? throw CoinChanges.NotUnspent();
+            var payer = ledger.Find(input)?.Stored.Coin.Address ?? throw CoinChanges.NotUnspent();
             insert.With(payer).With(place.Height).With(place.Position).With(signers.ToBytes()).Run();
         }
     }

@@ -8,8 +8,8 @@ namespace BloomCoin.Ledger.Storage;
 
 /// <summary>A statement that runs once for each of many rows. Each run binds all its parameters, in their order.</summary>
 /// <remarks>
-/// <see cref="SqliteCommand"/> would box each value and search for its parameter by name, and take as long as SQLite. Columns are read
-/// without the safe handle, whose counting takes longer than the read. The statement is this object's alone until it is disposed.
+/// <see cref="SqliteCommand"/> would box each value and search for its parameter by name, and take as long as SQLite. Numbers are bound
+/// and columns are read without the safe handle, whose counting takes longer. The statement is this object's alone until it is disposed.
 /// </remarks>
 internal sealed partial class SqliteStatement(StoreSession db, string sql) : IDisposable
 {
@@ -21,7 +21,11 @@ internal sealed partial class SqliteStatement(StoreSession db, string sql) : IDi
 
     private nint Handle => _prepared!.DangerousGetHandle();
 
-    public SqliteStatement With(long? number) => Check(number is { } value ? raw.sqlite3_bind_int64(Next(), _bound, value) : raw.sqlite3_bind_null(Next(), _bound));
+    public SqliteStatement With(long? number)
+    {
+        Next();
+        return Check(number is { } value ? BindNumber(Handle, _bound, value) : BindNull(Handle, _bound));
+    }
 
     public SqliteStatement With(bool flag) => With(flag ? 1 : 0);
 
@@ -33,6 +37,8 @@ internal sealed partial class SqliteStatement(StoreSession db, string sql) : IDi
         hash.CopyTo(bytes);
         return With(bytes);
     }
+
+    public SqliteStatement With(Hash256? hash) => hash is { } value ? With(value) : With(number: null);
 
     /// <summary>Binds a list for <c>json_each(CAST(... AS text))</c>. One run for all is twice as fast as a run for each.</summary>
     public SqliteStatement WithJson(List<long> numbers) => With(JsonSerializer.SerializeToUtf8Bytes(numbers));
@@ -72,6 +78,12 @@ internal sealed partial class SqliteStatement(StoreSession db, string sql) : IDi
         else _prepared.Dispose();
         _prepared = null;
     }
+
+    [LibraryImport(Library, EntryPoint = "sqlite3_bind_int64")]
+    private static partial int BindNumber(nint statement, int parameter, long number);
+
+    [LibraryImport(Library, EntryPoint = "sqlite3_bind_null")]
+    private static partial int BindNull(nint statement, int parameter);
 
     [LibraryImport(Library, EntryPoint = "sqlite3_column_type")]
     private static partial int ReadType(nint statement, int column);

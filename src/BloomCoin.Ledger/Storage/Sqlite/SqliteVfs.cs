@@ -16,8 +16,8 @@ internal static unsafe partial class SqliteVfs
 {
     private const string Library = "e_sqlite3", LogSuffix = "-wal";
 
-    // From sqlite3.h: SQLITE_FCNTL_LAST_ERRNO, SQLITE_FCNTL_JOURNAL_POINTER and SQLITE_SYNC_FULL.
-    private const int LastError = 4, LogPointer = 28, FullSync = 3;
+    // From sqlite3.h: SQLITE_FCNTL_LAST_ERRNO, SQLITE_FCNTL_FILE_POINTER, SQLITE_FCNTL_JOURNAL_POINTER and SQLITE_SYNC_FULL.
+    private const int LastError = 4, FilePointer = 7, LogPointer = 28, FullSync = 3;
 
     /// <summary>The size of a page of the wal-index, and the place of nBackfill in it (https://www.sqlite.org/walformat.html).</summary>
     private const int IndexPageBytes = 32768, CopiedFramesOffset = 96;
@@ -63,9 +63,17 @@ internal static unsafe partial class SqliteVfs
         }
 
         if (length > 0) Require(log->Methods->Sync(log, FullSync));
-
-        static void Require(int result) => SqliteException.ThrowExceptionForRC(result, db: null);
     }
+
+    /// <summary>Syncs the main file, as a complete checkpoint does.</summary>
+    public static void SyncFile(SqliteConnection connection)
+    {
+        VfsFile* file;
+        Require(ControlFile(connection.Handle!.DangerousGetHandle(), null, FilePointer, &file));
+        Require(file->Methods->Sync(file, FullSync));
+    }
+
+    private static void Require(int result) => SqliteException.ThrowExceptionForRC(result, db: null);
 
     private static Vfs* Register()
     {
@@ -128,7 +136,8 @@ internal static unsafe partial class SqliteVfs
     /// <summary>Makes the next checkpoint, in whichever process, copy the whole log again.</summary>
     /// <remarks>
     /// A checkpoint that a reader cuts short counts its frames as copied without a sync (wal.c, walCheckpoint). The count outlasts this
-    /// process if another program has the database open. The failed checkpoint still holds the lock that guards the count.
+    /// process if another program has the database open. A failed checkpoint still holds the lock that guards the count.
+    /// After <see cref="SyncFile"/>, no checkpoint of this process can raise the count, because the database takes no write.
     /// </remarks>
     private static void ForgetCopiedFrames(VfsFile* file)
     {

@@ -5,15 +5,16 @@ namespace BloomCoin.Ledger.Tests.Storage.Chain;
 // Every use of CoinModel.Check compares the claims too.
 public abstract partial class ChainStoreRules
 {
-    /// <summary>Statements that return the schema to that of the last version without claims.</summary>
-    protected abstract string RemoveClaims { get; }
+    /// <summary>The script that has added the claims to the schema.</summary>
+    protected abstract string AddClaims { get; }
 
     [Fact]
     public async Task Marks_in_blocks_from_before_the_upgrade_are_claims()
     {
         var chain = TestChain.New(600, seed: 4);   // more than one step of the catch-up
         await Fill(chain);
-        await Execute($"DROP TABLE claim; ALTER TABLE tip DROP COLUMN claimed; {RemoveClaims}");
+        await Execute("DROP TABLE claim; ALTER TABLE tip DROP COLUMN claimed; CREATE INDEX output_owner ON output (owner_id)");
+        await Execute(AddClaims);
         await Reopen();
         await CoinModel.Check(Coins, chain);
         await AssertNoSpareClaims();

@@ -141,7 +141,8 @@ public abstract partial class ChainStoreRules
     {
         var chain = TestChain.New(300, seed: 2);
         await Fill(chain);
-        var unspent = CoinModel.Of(chain).Where(coin => coin.Value.SpentHeight is null).GroupBy(coin => coin.Value.Coin.Address).MaxBy(owner => owner.Count())!;
+        var unspent = CoinModel.Of(chain).Where(coin => coin.Value is { SpentHeight: null, Coin.Amount: > 0 })
+            .GroupBy(coin => coin.Value.Coin.Address).MaxBy(owner => owner.Count())!;
         var listed = new List<Unspent>();
         for (var last = page; last == page;)
         {

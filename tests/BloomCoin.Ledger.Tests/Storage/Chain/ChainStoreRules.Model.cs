@@ -37,6 +37,34 @@ public abstract partial class ChainStoreRules
             model.Stored.Select(block => block.Bytes.ToArray()), await Store.ReadBlocks(TestChain.Hashes(model.Stored), long.MaxValue));
     }, iter: 8, threads: 1);
 
+    /// <summary>A store may remember what it has read. So each write follows a read of all outputs and claims.</summary>
+    [Theory, InlineData(1), InlineData(2)]
+    public async Task What_was_read_before_a_write_does_not_outlast_its_truth(int seed)
+    {
+        var (random, best) = (new Random(seed), TestChain.New(12, seed));
+        var (beside, connections) = OpenBeside();
+        await using var _ = connections;
+        await Fill(best);
+        for (var step = 0; step < 30; step++)
+        {
+            var (kind, tip) = (random.Next(8), TestChain.Tip(best[^1]));
+            var kept = best[..(kind == 0 ? ^3 : ^0)];
+            var next = TestChain.Extend(TestChain.Tip(kept[^1]), 3, random.Next(), CoinModel.Unspent(kept));
+            await CoinModel.Check(Coins, best, others: next);
+            if (kind == 0) Assert.NotNull(await Store.Reorganise(tip, next[^1].Hash, next));
+            if (kind == 1) await Assert.ThrowsAsync<ChainStoreException>(() => Store.Append(tip, [.. next, Steal(next[^1])]));
+            if (kind > 0) Assert.True(await (kind == 2 ? beside : Store).Append(tip, next));
+            best = [.. kept, .. next];
+        }
+
+        await CoinModel.Check(Coins, best);
+        await HistoryModel.Check(Coins, best);
+        (beside as IDisposable)?.Dispose();
+
+        static StoredBlock Steal(StoredBlock parent) =>
+            TestChain.Pay(parent, default, BloomCoin.Chain.Transaction.Create([new(new(parent.Hash, 0), default)], [new(1, default)]));
+    }
+
     private async Task Apply(ChainModel model, (int What, int Where, int Count, bool Stale, bool Older) step, int seed)
     {
         var anywhere = model.Stored.Count == 0 ? null : model.Stored[step.Where % model.Stored.Count];

@@ -33,7 +33,7 @@ public abstract partial class ChainStoreRules : IAsyncLifetime
     protected abstract (IChainStore Store, IAsyncDisposable Connections) OpenBeside();
 
     /// <summary>Runs a statement on the database without the store.</summary>
-    private async Task Execute(string sql)
+    protected async Task Execute(string sql)
     {
         var (_, connections) = OpenBeside();
         await using var _ = connections;

@@ -31,8 +31,10 @@ internal static class CoinModel
 
     /// <summary>
     /// Compares all queries of a store with the chain that it should contain. <paramref name="others"/> are blocks of other branches.
+    /// Up to the height <paramref name="ownedUpTo"/>, outputs of amount 0 are stored with an owner.
     /// </summary>
-    public static async Task Check(ICoinStore store, IReadOnlyList<StoredBlock> chain, IEnumerable<StoredBlock>? others = null)
+    public static async Task Check(
+        ICoinStore store, IReadOnlyList<StoredBlock> chain, IEnumerable<StoredBlock>? others = null, int ownedUpTo = -1)
     {
         var model = Of(chain);
         Assert.Equal(model.Values.Select(coin => (StoredCoin?)coin), await store.ReadCoins([.. model.Keys]));
@@ -45,8 +47,10 @@ internal static class CoinModel
         // TestChain spends coinbases at once, so the immature part is tested separately.
         foreach (var (address, coins) in unspent.Select(coin => coin.Value.Coin).GroupBy(coin => coin.Address).ToDictionary(owner => owner.Key))
         {
-            var balance = await store.ReadBalance(address);
-            Assert.Equal((TestChain.Tip(chain[^1]), coins.Count(), coins.Sum(coin => (long)coin.Amount)), (balance.Tip, (int)balance.Outputs, (long)balance.Total));
+            var (balance, owned) = (await store.ReadBalance(address), coins.Count(coin => coin.Amount > 0 || coin.Height <= ownedUpTo));
+            Assert.Equal(
+                (TestChain.Tip(chain[^1]), owned, coins.Sum(coin => (long)coin.Amount)),
+                (balance.Tip, (int)balance.Outputs, (long)balance.Total));
         }
 
         await CheckClaims(store, chain, model, others ?? []);

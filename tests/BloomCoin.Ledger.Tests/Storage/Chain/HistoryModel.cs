@@ -6,7 +6,7 @@ namespace BloomCoin.Ledger.Tests.Storage.Chain;
 internal static class HistoryModel
 {
     /// <summary>Returns the transactions of each address, newest first.</summary>
-    public static Dictionary<Hash256, List<AddressPayment>> Of(IReadOnlyList<StoredBlock> chain)
+    public static Dictionary<Hash256, List<AddressPayment>> Of(IReadOnlyList<StoredBlock> chain, int ownedUpTo = -1)
     {
         var coins = CoinModel.Of(chain);
         var entries = new Dictionary<(Hash256 Address, TransactionPlace Place), AddressPayment>();
@@ -14,8 +14,13 @@ internal static class HistoryModel
         {
             foreach (var (position, transaction) in block.Block.Transactions.Index())
             {
-                foreach (var output in transaction.Outputs) Add(output.Address, output.Amount, 0);
-                foreach (var input in transaction.Inputs.Where(_ => !transaction.IsCoinbase)) Add(coins[input.Spends].Coin.Address, 0, coins[input.Spends].Coin.Amount);
+                if (transaction.IsCoinbase) Add(transaction.Outputs[0].Address, 0, 0);
+                foreach (var output in transaction.Outputs.Where(output => output.Amount > 0 || block.Height <= ownedUpTo))
+                    Add(output.Address, output.Amount, 0);
+                foreach (var coin in transaction.Inputs.Where(_ => !transaction.IsCoinbase).Select(input => coins[input.Spends].Coin))
+                {
+                    if (coin.Amount > 0 || coin.Height <= ownedUpTo) Add(coin.Address, 0, coin.Amount);
+                }
 
                 void Add(Hash256 address, ulong received, ulong sent)
                 {
@@ -51,9 +56,11 @@ internal static class HistoryModel
     /// <param name="store">The store.</param>
     /// <param name="chain">Its best chain.</param>
     /// <param name="others">Blocks of other branches, whose transactions must not appear.</param>
-    public static async Task Check(ICoinStore store, IReadOnlyList<StoredBlock> chain, IEnumerable<StoredBlock>? others = null)
+    /// <param name="ownedUpTo">The height up to which outputs of amount 0 are stored with an owner.</param>
+    public static async Task Check(
+        ICoinStore store, IReadOnlyList<StoredBlock> chain, IEnumerable<StoredBlock>? others = null, int ownedUpTo = -1)
     {
-        var model = Of(chain);
+        var model = Of(chain, ownedUpTo);
         foreach (var (address, expected) in model)
         {
             var found = await store.ReadHistory(address, null, int.MaxValue);
@@ -61,7 +68,8 @@ internal static class HistoryModel
             Assert.Equal(expected, found.Transactions);
         }
 
-        var elsewhere = (others ?? []).SelectMany(block => block.Block.Transactions).SelectMany(transaction => transaction.Outputs).Select(output => output.Address);
+        var elsewhere = (others ?? []).Concat(chain).SelectMany(block => block.Transactions)
+            .SelectMany(one => one.Outputs).Select(one => one.Address);
         foreach (var address in elsewhere.Distinct().Where(address => !model.ContainsKey(address)).Take(100))
             Assert.Empty((await store.ReadHistory(address, null, int.MaxValue)).Transactions);
 

@@ -1,3 +1,4 @@
+using BloomCoin.Chain;
 using BloomCoin.Testing;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
@@ -13,9 +14,7 @@ public sealed class SqliteChainStoreTests : ChainStoreRules
 
     protected override string History => "entry";
 
-    protected override string RemoveClaims =>
-        "DELETE FROM schema_version WHERE component = 'chain' AND version >= 14; DROP TABLE signer_record;"
-        + "CREATE INDEX output_owner ON output (owner_id)";
+    protected override string AddClaims => SchemaScript.ReadAll(SqlDialect.Sqlite, "chain")[13].Text;
 
     protected override Task CreateEmpty()
     {
@@ -73,25 +72,61 @@ public sealed class SqliteChainStoreTests : ChainStoreRules
     }
 
     [Fact]
-    public async Task The_log_is_copied_into_the_file_after_a_final_block_and_not_while_a_block_is_stored()
+    public async Task A_full_log_is_copied_and_begins_anew_unless_a_reader_needs_it()
     {
-        var chain = TestChain.New(1500);
+        const int LogBytes = 2 << 20;
+        var chain = TestChain.New(700);
         await Fill(chain[..1]);
-        var (epoch, length, height) = ((await Votes.TakeOver()).Epoch, ReadLength(), 0);
-        while (ReadLength() == length)
+        await using var source = SqliteDataSource.ForChain(Path.Combine(_directory, "chain.db"));
+        using var store = new SqliteChainStore(source, shortestLog: LogBytes);
+
+        await Append(1, 300);
+        Assert.InRange(ReadLength(), LogBytes, LogBytes * 1.1);
+
+        await using (var reader = source.OpenAgain())
         {
-            var (parent, block) = (chain[height], chain[++height]);
-            Assert.True(await Store.Append(epoch, TestChain.Tip(parent), [block]));
-            Assert.Equal(length, ReadLength());
-            await Votes.Save(await Votes.ReadFence(), new FinalityWrite("{}", height, block.Hash, [CommitsOf(block)]));
-            await Store.StoreBranch([block]);   // changes nothing, and waits for the writer
+            await new StoreSession(reader, CancellationToken.None).Execute("BEGIN; SELECT * FROM tip");
+            await Append(300, 500);
         }
 
-        const int FrameBytes = 4096 + 24;
-        var pages = ReadLength("-wal") / FrameBytes;
-        Assert.InRange(pages, SqliteCheckpoints.ShortestLog / 2, SqliteCheckpoints.ShortestLog - 1);
+        var longest = ReadLength();
+        await Append(500, 700);
+        Assert.InRange(longest, LogBytes * 2, long.MaxValue);
+        Assert.InRange(ReadLength(), 0, longest + (LogBytes / 10));
+        await CoinModel.Check(store, chain);
 
-        long ReadLength(string suffix = "") => new FileInfo(Path.Combine(_directory, $"chain.db{suffix}")).Length;
+        async Task Append(int start, int end)
+        {
+            for (var height = start; height < end; height++)
+            {
+                Assert.True(await store.Append(TestChain.Tip(chain[height - 1]), [chain[height]]));
+                await store.Checkpoints.Copying;
+            }
+        }
+
+        long ReadLength() => new FileInfo(Path.Combine(_directory, "chain.db-wal")).Length;
+    }
+
+    [Fact]   // the edit shows which answers come from memory
+    public async Task An_input_and_a_claim_are_read_once_until_a_write_that_is_no_append_and_no_vote()
+    {
+        var chain = TestChain.New(1);
+        while (chain.Count < 4) chain.Add(TestChain.Pay(chain[^1], default));
+        await Fill(chain[..1]);
+        var epoch = (await Votes.TakeOver()).Epoch;
+        Assert.True(await Store.Append(epoch, TestChain.Tip(chain[0]), chain[1..3]));
+        var (input, claim) = (new OutPoint(chain[1].Transactions[0].Id, 0), new PayerClaim(default, 0));
+        Assert.Equal((100ul, null), await Read());
+        await Execute("UPDATE output SET amount = 7; INSERT INTO claim SELECT zeroblob(16), id, 1, 1 FROM owner");
+
+        Assert.True(await Store.Append(epoch, TestChain.Tip(chain[2]), chain[3..]));
+        Assert.NotNull(await Votes.Save(await Votes.ReadFence(), new FinalityWrite("{}", 3, chain[3].Hash, [CommitsOf(chain[3])])));
+        Assert.Equal((100ul, null), await Read());
+        await Votes.TakeOver();
+        Assert.Equal((7ul, 1), await Read());
+
+        async Task<(ulong, int?)> Read() =>
+            ((await Coins.ReadCoins([input]))[0]!.Value.Coin.Amount, (await Coins.ReadClaims([claim]))[0]?.Height);
     }
 
     [Fact]
