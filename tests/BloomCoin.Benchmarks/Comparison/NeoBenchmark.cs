@@ -9,13 +9,14 @@ namespace BloomCoin.Benchmarks.Comparison;
 /// </summary>
 /// <remarks>
 /// The speed of a machine drifts within minutes. So both systems stay warm, and the processes of one are paused while the other has its
-/// turn. BLOOM_BENCH_PARTS selects "steady", "burst" or "capacity". BLOOM_BENCH_BLOCK_MS gives slow cores longer blocks.
+/// turn. Each result is the median of three runs, with their range. BLOOM_BENCH_PARTS selects "burst", "steady", "cost" or "capacity".
+/// BLOOM_BENCH_BLOCK_MS gives slow cores longer blocks.
 /// </remarks>
 internal sealed class NeoBenchmark(IContestant system, long[] balances)
 {
     public const int MaxAmount = 10_000;
 
-    private const int Runs = 3, Rate = 100, Burst = 20_000, BurstBlockMs = 2_000;
+    private const int Runs = 3, Rate = 100, CostRate = 800, Burst = 20_000, BurstBlockMs = 2_000;
 
     /// <summary>The node optimises a method after 500 calls, and many methods are called once for each block.</summary>
     private const int WarmUpBlocks = 800;
@@ -23,8 +24,8 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
     /// <summary>The seconds of load after a pause that are not measured.</summary>
     private const int SettlingSeconds = 5;
 
-    /// <summary>The payments in a request of the part capacity, the p99 below which a system holds a rate, and BloomCoin's coins.</summary>
-    private const int Together = 20, HeldBelowMs = 1000, CapacityCoins = 20_000;
+    /// <summary>The payments in a request at higher rates, the p99 below which a system holds a rate, and BloomCoin's coins.</summary>
+    private const int Together = 20, HeldBelowMs = 1000, ManyCoins = 20_000;
 
     private static readonly uint BlockMs = uint.TryParse(Environment.GetEnvironmentVariable("BLOOM_BENCH_BLOCK_MS"), out var ms) ? ms : 200;
 
@@ -62,14 +63,13 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
 
     private static async Task Run(Rival rival)
     {
-        Console.WriteLine("| load | system | final/s | final, ms: p50 | p99 | blocks/s | cores of a validator | resident MB | private MB "
-            + "| KB that it writes for a payment |");
-        Console.WriteLine("|---|---|---|---|---|---|---|---|---|---|");
+        Console.WriteLine(Row.Header);
         try
         {
-            var (isSteady, isRising) = (RowFilter.HasPart("steady"), RowFilter.HasPart("capacity"));
             if (RowFilter.HasPart("burst")) await CompareBurst(rival);
-            if (isSteady || isRising) await CompareWarm(rival, isSteady, isRising);
+            if (RowFilter.HasPart("steady")) await WhenWarm(rival, Payers.Count, (theirs, ours) => CompareAt(Rate, 1, theirs, ours));
+            if (RowFilter.HasPart("cost")) await WhenWarm(rival, ManyCoins, (theirs, ours) => CompareAt(CostRate, Together, theirs, ours));
+            if (RowFilter.HasPart("capacity")) await CompareCapacity(rival);
         }
         catch (TimeoutException stall)
         {
@@ -78,54 +78,62 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
         }
     }
 
+    /// <summary>Starts both systems, warms them up, and compares them. Both are paused when the comparison begins.</summary>
     /// <remarks>Neo starts second, so that its pauses stay below the minute after which it drops a silent peer.</remarks>
-    private static async Task CompareWarm(Rival rival, bool isSteady, bool isRising)
+    private static async Task WhenWarm(Rival rival, int coins, Func<NeoBenchmark, NeoBenchmark, Task> compare)
     {
-        var coins = isRising ? CapacityCoins : Payers.Count;
         await using var bloom = await BloomContestant.Start(BlockMs, coins);
         var warming = WarmUp(bloom);
         await Task.WhenAny(warming, Task.Delay(HeadStart, TimeProvider.System));
         await using var other = await rival(BlockMs, coins);
-        var (theirs, ours) = (await WarmUp(other), await warming);
-        if (isSteady)
-        {
-            for (var run = 0; run < Runs; run++)
-                Print($"{Rate} a second, blocks of {BlockMs} ms", await theirs.TakeTurn(), await ours.TakeTurn());
-            await Task.WhenAll(other.Processes.Concat(bloom.Processes).Select(process => process.Continue()));
-            await theirs.CheckBalances();
-            await ours.CheckBalances();
-            await Task.WhenAll(theirs.Pause(), ours.Pause());
-        }
-
-        if (isRising) await CompareCapacity(theirs, ours);
+        await compare(await WarmUp(other), await warming);
     }
 
-    private static async Task CompareBurst(Rival rival) => Print(
-        $"a burst of {Burst}, blocks of {BurstBlockMs} ms",
-        await MeasureBurst(rival(BurstBlockMs, Burst)),
-        await MeasureBurst(BloomContestant.Start(BurstBlockMs, Burst)));
+    private static async Task CompareAt(int rate, int together, NeoBenchmark theirs, NeoBenchmark ours)
+    {
+        var runs = new List<(Row, Row)>();
+        while (runs.Count < Runs) runs.Add((await theirs.TakeTurn(rate, together), await ours.TakeTurn(rate, together)));
+        Row.Compare(TitleOf(rate, together), runs);
+        await Task.WhenAll(theirs.Continue(), ours.Continue());
+        await theirs.CheckBalances();
+        await ours.CheckBalances();
+    }
+
+    private static async Task CompareBurst(Rival rival)
+    {
+        var runs = new List<(Row, Row)>();
+        while (runs.Count < Runs)
+            runs.Add((await MeasureBurst(rival(BurstBlockMs, Burst)), await MeasureBurst(BloomContestant.Start(BurstBlockMs, Burst))));
+        Row.Compare($"a burst of {Burst}, blocks of {BurstBlockMs} ms", runs);
+    }
 
     /// <summary>Raises the load in steps. The systems take turns, and each leaves at the first rate that it does not hold.</summary>
-    private static async Task CompareCapacity(NeoBenchmark theirs, NeoBenchmark ours)
+    /// <remarks>Each run has new networks, because a system may not recover from its last rate.</remarks>
+    private static async Task CompareCapacity(Rival rival)
     {
-        List<NeoBenchmark> holding = [theirs, ours];
-        for (var rate = FirstRate; holding.Count > 0; rate += Rate * (1 + (rate / 600)))
+        var runs = new List<(NeoBenchmark Theirs, NeoBenchmark Ours)>();
+        while (runs.Count < Runs) await WhenWarm(rival, ManyCoins, Raise);
+        var (other, own) = (runs[0].Theirs.Name, runs[0].Ours.Name);
+        Console.WriteLine($"The highest rate with a p99 below {HeldBelowMs} ms: "
+            + $"{other} {Row.Summarise(runs.Select(run => (double)run.Theirs._held))}, "
+            + $"{own} {Row.Summarise(runs.Select(run => (double)run.Ours._held))}; "
+            + $"relative to {other} {Row.Summarise(runs.Select(run => (double)run.Ours._held / run.Theirs._held))}");
+
+        async Task Raise(NeoBenchmark theirs, NeoBenchmark ours)
         {
-            foreach (var run in holding.ToList())
+            runs.Add((theirs, ours));
+            List<NeoBenchmark> holding = [theirs, ours];
+            for (var rate = FirstRate; holding.Count > 0; rate += Rate * (1 + (rate / 600)))
             {
-                if (!await run.Holds(rate)) holding.Remove(run);
+                foreach (var run in holding.ToList())
+                {
+                    if (!await run.Holds(rate)) holding.Remove(run);
+                }
             }
         }
-
-        Console.WriteLine($"The highest rate with a p99 below {HeldBelowMs} ms: {theirs.Name} {theirs._held}, {ours.Name} {ours._held}; "
-            + $"relative to {theirs.Name} {(double)ours._held / theirs._held:0.0}");
     }
 
-    private static void Print(string title, Row theirs, Row ours)
-    {
-        var ratios = new Row($"relative to {theirs.Name}", [.. ours.Figures.Zip(theirs.Figures, (one, other) => one / other)]);
-        foreach (var row in new[] { theirs, ours, ratios }) row.Print(title);
-    }
+    private static string TitleOf(int rate, int together) => $"{rate} a second, {together} in a request, blocks of {BlockMs} ms";
 
     /// <summary>Raises the load while .NET compiles the hot methods, and then pauses the system.</summary>
     private static async Task<NeoBenchmark> WarmUp(IContestant system)
@@ -148,11 +156,11 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
         return row;
     }
 
-    private async Task<Row> TakeTurn()
+    private async Task<Row> TakeTurn(int rate, int together)
     {
-        await Task.WhenAll(system.Processes.Select(process => process.Continue()));
-        await Pay(SettlingSeconds * Rate / 5, together: 1, Rate / 5);
-        var row = await Pay(PaymentLoad.SecondsOr(30) * Rate, together: 1, Rate);
+        await Continue();
+        await Pay(SettlingSeconds * rate / 5, together, rate / 5);
+        var row = await Pay(PaymentLoad.SecondsOr(30) * rate, together, rate);
         await Pause();
         return row;
     }
@@ -160,13 +168,13 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
     /// <summary>Takes a turn at one rate. After a system's last turn, its balances are checked, unless it has stalled.</summary>
     private async Task<bool> Holds(int rate)
     {
-        var title = $"{rate} a second, {Together} in a request";
-        await Task.WhenAll(system.Processes.Select(process => process.Continue()));
+        var title = TitleOf(rate, Together);
+        await Continue();
         try
         {
             await Pay(SettlingSeconds * Rate, Together, Rate);
             var row = await Pay(PaymentLoad.SecondsOr(30) * rate, Together, rate);
-            row.Print(title);
+            Row.Print(title, row);
             if (row.P99 < HeldBelowMs) _held = rate;
             else await CheckBalances();
         }
@@ -178,6 +186,8 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
         await Pause();
         return _held == rate;
     }
+
+    private Task Continue() => Task.WhenAll(system.Processes.Select(process => process.Continue()));
 
     private Task Pause() => Task.WhenAll(system.Processes.Select(process => process.Pause()));
 
@@ -199,7 +209,8 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
         double[] megabytes = [system.Processes.Average(one => one.WorkingSet) / 1e6, system.Processes.Average(PrivateMemory.MegabytesOf)];
         var (seconds, final) = (load.Duration.TotalSeconds, await load.ReadFinal());
         var (blocks, cores) = (load.Steps.Count - 1, load.Processes.Average(process => process.Cores));
-        return new(Name, [count / seconds, final.Quantile(0.5), final.Quantile(0.99), blocks / seconds, cores, .. megabytes, kilobytes]);
+        double[] costs = [cores, .. megabytes, cores * seconds * 1000 / count, kilobytes];
+        return new(Name, [count / seconds, final.Quantile(0.5), final.Quantile(0.99), blocks / seconds, .. costs]);
     }
 
     private long CountWritten() => AgedBenchmark.Counters.Of([.. system.Processes.Select(process => $"{process.Id}")], size: 0).Flushed;
@@ -222,13 +233,5 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
         {
             if (!read.SequenceEqual(balances)) throw new InvalidDataException($"a validator of {system.Name} has wrong balances");
         }
-    }
-
-    private sealed record Row(string Name, double[] Figures)
-    {
-        public double P99 => Figures[2];
-
-        public void Print(string title) =>
-            Console.WriteLine($"| {title} | {Name} | {string.Join(" | ", Figures.Select(one => one < 10 ? $"{one:0.00}" : $"{one:0}"))} |");
     }
 }
