@@ -2,12 +2,15 @@
 # Needs the package cryptography. The variable BLOOM_TOKEN has the token for a node of a private network. BLOOM_GENESIS has the genesis hash
 # of the network that you expect, or at least its first 8 digits.
 #
-# Unlike BloomCoin.Wallet, this script does not join small coins, and refuses a key that has replaced another one.
+# Unlike BloomCoin.Wallet, this script does not join small coins, replaces no pending payment, and refuses a key that has a predecessor.
 import hashlib, http.client, json, os, random, re, sqlite3, struct, sys, time, unicodedata, urllib.error, urllib.request
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 node, token = "http://127.0.0.1:8080/api/v1", os.environ.get("BLOOM_TOKEN", "").strip()
 network, told, cancelled = os.environ.get("BLOOM_GENESIS", "").strip().lower(), None, "0" * 32
+blanks = "".join(letter for letter in map(chr, range(0x3001)) if letter.isspace() and not "\x1c" <= letter <= "\x1f")
+joined = re.compile("[\xc0-\u0233\u0386-\u03ce\u0400-\u04f9\u1e00-\u1ef9\u304c-\u30fe\uac00-\ud7a3]")
+nfc, nfd = (lambda text: unicodedata.normalize("NFC", text)), (lambda text: unicodedata.normalize("NFD", text))
 fields = dict(line.split() for line in open("my.key") if line.startswith(("address", "seed")))
 key, me = Ed25519PrivateKey.from_private_bytes(bytes.fromhex(fields["seed"])), fields["address"]
 
@@ -44,8 +47,16 @@ def is_final(block):
 def is_malformed(answer):   # whether the bytes are valid on no chain
     return answer.get("outcome") == "Invalid" and answer.get("rule") in (1, 3)
 
+def normalise(id):   # as all wallets do: without blanks around it, and with some accents joined to their letters, but not in the form NFC
+    plain = ""
+    for letter in id.strip(blanks).strip("\ufeff").strip(blanks):
+        last, whole = plain[-1:], nfc(plain[-1:] + letter)
+        joins = joined.fullmatch(whole) and nfc(last) == last and nfd(whole) == nfd(last) + letter
+        plain = plain[:-1] + whole if joins else plain + letter
+    return plain
+
 def name_of(id):
-    return hashlib.sha256(f"bloom order 0 {unicodedata.normalize('NFC', id)}".encode()).hexdigest()[:32]
+    return hashlib.sha256(f"bloom order 0 {id}".encode()).hexdigest()[:32]
 
 def sign(funds, mark, payee, units):   # returns the bytes, or None if the coins do not suffice
     named = [funds["must_spend"]] if funds.get("must_spend") else []   # on a network that accepts an id twice
@@ -61,22 +72,26 @@ def sign(funds, mark, payee, units):   # returns the bytes, or None if the coins
     return (head + b"".join(one + key.sign(head + b"".join(inputs) + tail) for one in inputs) + tail).hex()
 
 def settle(id, digest, payee, units):   # returns the final claim of the id, whoever has signed it
-    name, record, is_checked, is_sent, denials = name_of(id), name_of("bloom: predecessor 1"), False, False, 0
+    name, record, is_checked, is_sent, denials = name_of(normalise(id)), name_of("bloom: predecessor 1"), False, False, 0
+    former = name_of(nfc(id.strip("\ufeff \t\r\n").strip()))   # the name under which a script that used the form NFC has paid the id
     def stop(reason):
         state = f"{id} may be paid, so run this again with that id, or cancel it" if is_sent else "nothing was paid"
         sys.exit(f"{state}: {reason}")
     for submits in rounds():
         # The first request refuses a mistyped address, to which the network would pay.
         is_checked = is_checked or (answer := ask(f"/payment-request?to={payee}"))["status"] == 200
-        if is_checked: answer = ask(f"/addresses/{me}/available?names={name},{record}")
+        if is_checked: answer = ask(f"/addresses/{me}/available?names={name},{former},{record}")
         if answer["status"] in (400, 401, 403): stop(answer["detail"])
         if answer["status"] != 200 or answer.get("claims") is None: continue   # a node without the look-up says nothing about the id
         claims = {claim["name"]: claim for claim in answer["claims"]}
-        if name in claims and is_final(claims[name].get("block")): return claims[name]
-        if name in claims:
+        claim = claims.get(former) or claims.get(name)
+        if claim and is_final(claim.get("block")): return claim
+        if claim and not is_sent: print(f"the node holds {claim['txid']} for this id, which will probably be final", file=sys.stderr)
+        if claim:
             is_sent = True
             continue
-        if record in claims: stop("this key has replaced another one, so pay with bloom")
+        if normalise(id).startswith("bloom:"): stop("an id must not begin with bloom:")
+        if record in claims: stop("this key has succeeded another one, so pay with bloom")
         if not answer["may_pay"]: stop("the token has no right to pay")
         hex = sign(answer, name + digest, payee, units)
         denials = 0 if hex or answer["waiting"] else denials + (not answer["behind"])   # a node may be behind, and not know it yet
@@ -109,14 +124,16 @@ def finish_stored(id, order):   # honours the journal of a script without marks.
             if is_final(ask(f"/transactions/{txid}").get("block")): return txid
             if submits and is_lost(journal, hex): journal.execute("DELETE FROM payment WHERE id = ? AND txid = ?", [id, txid])
 
-id, order = "".join(sys.argv[1:2]).strip("\ufeff \t\r\n"), " ".join(sys.argv[2:])
+given, order = "".join(sys.argv[1:2]), " ".join(sys.argv[2:])
+id = given.strip("\ufeff \t\r\n")
 if not re.fullmatch("([0-9a-f]{8,64})?", network): sys.exit("BLOOM_GENESIS must be 8 to 64 hexadecimal digits of a genesis hash")
-if not re.fullmatch("[^\ufffd\ud800-\udfff]{1,200}", id.strip()) or not re.fullmatch("cancel|[0-9a-fA-F]{64} 0*[1-9][0-9]*", order):
+if not re.fullmatch("[^\ufffd\ud800-\udfff]{1,200}", normalise(given)) or not re.fullmatch("cancel|[0-9a-fA-F]{64} 0*[1-9][0-9]*", order):
     sys.exit("give an id, an address of 64 hexadecimal digits, and a whole number of units above 0")
 payee, units = (me, 1) if order == "cancel" else (order[:64], int(order[65:]))
 digest = cancelled if order == "cancel" else hashlib.sha256(f"{payee.lower()} {units} \n".encode()).hexdigest()[:28] + "0001"
 txid = os.path.exists("payments.db") and finish_stored(id, (payee.lower(), units))
-claim = {"txid": txid, "digest": digest} if txid else settle(id.strip(), digest, payee, units)
+claim = {"txid": txid, "digest": digest} if txid else settle(given, digest, payee, units)
+if order == "cancel" and claim["digest"][28:] > "0001": sys.exit(f"{id} has several transactions, so cancel it with bloom")
 if claim["digest"] != digest and claim["digest"] == cancelled: sys.exit(f"{id} is cancelled")
 if claim["digest"] != digest: sys.exit(f"{id} is paid" if order == "cancel" else f"{id} has a payment with another order")
 print(f"{id} is cancelled" if order == "cancel" else f"{claim['txid']} is final")

@@ -83,8 +83,8 @@ public sealed class BloomWallet : IDisposable
     /// <summary>Pays an order, and returns when it is final, with its receipt if the network has votes.</summary>
     /// <remarks>The same id pays nothing more. After any exception or a crash, call it again with the same id.</remarks>
     /// <param name="id">
-    /// Identifies the order among those of the key, such as "refund-42": 1 to 200 characters. Blanks around it do not count. Everybody can
-    /// test a guessed id against the chain, so it must contain no secret.
+    /// Identifies the order among those of the key, such as "refund-42": 1 to 200 characters. Blanks around it do not count. It must not
+    /// begin with "bloom:". Everybody can test a guessed id against the chain, so it must contain no secret.
     /// </param>
     /// <param name="order">Whom to pay.</param>
     /// <param name="cancellation">Ends the wait, not the payment.</param>
@@ -112,21 +112,28 @@ public sealed class BloomWallet : IDisposable
     public Task<Payout> Send(string id, WalletOrder order, TimeSpan wait, CancellationToken cancellation = default) =>
         Run(id, order, wait == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : wait, withReceipts: false, cancellation);
 
-    /// <summary>Returns whether an id is paid. Pays nothing.</summary>
+    /// <summary>Returns whether an id is paid, and whom it has paid. Pays nothing.</summary>
     /// <exception cref="NodeException">The node does not answer, or says that it is behind.</exception>
     public async Task<OrderStatus> FindOrder(string id, CancellationToken cancellation = default)
     {
         var journaled = await OpenJournal(id, order: null, cancellation);
-        return await OrderStatus.Find(_node, Payer.Claims, Marks.Normalise(id), journaled, NewRounds(TimeSpan.MaxValue), cancellation);
+        return await new OrderClaims(Payer.Claims, Marks.Normalise(id), journaled, NewRounds(TimeSpan.MaxValue), cancellation).Find(_node);
     }
 
-    /// <summary>Cancels an id, unless it is paid first, and returns which of the two is final. A cancellation costs a fee.</summary>
-    /// <remarks>After any exception or a crash, call it again. A cancelled id is never paid, so a corrected order needs a new id.</remarks>
+    /// <summary>Cancels what an id has not paid yet, unless the payment is faster, and returns the final result. This costs a fee.</summary>
+    /// <remarks>
+    /// After any exception or a crash, call it again. A cancelled id is never paid, so a corrected order needs a new id. To replace a
+    /// payment that waits in a mempool, the cancellation pays a little more than twice that payment's fee.
+    /// </remarks>
     /// <exception cref="PaymentException">The key cannot pay the fee, or the node has failed for a minute.</exception>
     /// <exception cref="NodeException">The node does not answer.</exception>
-    public async Task<OrderStatus> Cancel(string id, CancellationToken cancellation = default)
+    public Task<OrderStatus> Cancel(string id, CancellationToken cancellation = default) => Cancel(id, fee: null, cancellation);
+
+    /// <summary>Cancels as <see cref="Cancel(string, CancellationToken)"/> does, with a fee of your choice.</summary>
+    public async Task<OrderStatus> Cancel(string id, PaymentFee? fee, CancellationToken cancellation = default)
     {
-        var (plain, rounds, order) = (Marks.Normalise(id), NewRounds(TimeSpan.MaxValue), new WalletOrder(new Payee(_key.Address, 1)));
+        var (plain, rounds) = (Marks.Normalise(id), NewRounds(TimeSpan.MaxValue));
+        var order = new WalletOrder(new Payee(_key.Address, 1)) { Fee = fee };
         await CheckNetwork(order, rounds, cancellation);
         return await new PaymentRun(Payer, plain, order, await OpenJournal(id, order: null, cancellation), rounds, cancellation).Cancel();
     }
@@ -137,7 +144,7 @@ public sealed class BloomWallet : IDisposable
     {
         var (plain, rounds) = (Marks.Normalise(id), NewRounds(TimeSpan.MaxValue));
         await CheckNetwork(order, rounds, cancellation);
-        return await PaymentRun.Estimate(Payer, plain, order, await OpenJournal(id, order, cancellation), rounds, cancellation);
+        return await new PaymentRun(Payer, plain, order, await OpenJournal(id, order, cancellation), rounds, cancellation).Estimate();
     }
 
     /// <summary>
@@ -170,37 +177,30 @@ public sealed class BloomWallet : IDisposable
 
     public void Dispose() => Payer.Coins.Dispose();
 
-    /// <summary>Records on the chain that this key succeeds another one, whose ids then count too. Returns when it is final.</summary>
-    /// <param name="earlier">The wallet of the other key, which pays the fee.</param>
-    /// <param name="cancellation">Ends the wait.</param>
-    internal async Task Succeed(BloomWallet earlier, CancellationToken cancellation)
+    /// <summary>Returns what a node has of an id without a journal, even if the node is behind.</summary>
+    internal async Task<OrderState> FindState(string id, CancellationToken cancellation)
     {
-        // The look-up of any name reads all records. A record that is there must still become final.
-        await FindOrder(Marks.PredecessorId(0), cancellation);
-        var id = Marks.PredecessorId(Payer.Claims.NumberFor(earlier._key.Address));
-        var record = new WalletOrder(new Payee(earlier._key.Address, 1));
-        if (await Estimate(id, record, cancellation) is { Refusal: not null } unpaid)
-            await earlier.Pay($"bloom: fee {Random.NextInt64(long.MaxValue)}", new Payee(_key.Address, 2 * (ulong)unpaid.Fee + 1), cancellation);
-        await Pay(id, record, cancellation);
+        var rounds = NewRounds(TimeSpan.MaxValue);
+        var claims = new OrderClaims(Payer.Claims, Marks.Normalise(id), journaled: null, rounds, cancellation);
+        await rounds.Ask(claims.LookUp, cancellation);
+        return claims.Status!.State;
     }
 
     private async Task<Payout> Run(string id, WalletOrder order, TimeSpan wait, bool withReceipts, CancellationToken cancellation)
     {
         using var span = Traces.StartActivity("bloom.wallet.pay")?.SetTag("bloom.order", id);
-        PaymentRun? run = null;
         try
         {
             var (plain, rounds) = (Marks.Normalise(id), NewRounds(wait > Rounds.Patience ? wait : Rounds.Patience));
             await CheckNetwork(order, rounds, cancellation);
-            run = new PaymentRun(Payer, plain, order, await OpenJournal(id, order, cancellation), rounds, cancellation);
+            var run = new PaymentRun(Payer, plain, order, await OpenJournal(id, order, cancellation), rounds, cancellation);
             var payout = await run.Pay(wait);
             span?.SetTag("bloom.txid", payout.Parts[0].Transaction.Id.ToString()).SetTag("bloom.final", payout.IsFinal);
-            return withReceipts ? await run.AddReceipts(payout) : payout;
+            return withReceipts ? await payout.AddReceipts(_node, rounds, cancellation) : payout;
         }
         catch (Exception failure)
         {
             span?.SetStatus(ActivityStatusCode.Error, failure.Message);
-            if (failure is PaymentException unpaid && run is not null) (unpaid.JoinFee, unpaid.Payees) = (run.JoinFee, run.Payees);
             throw;
         }
     }

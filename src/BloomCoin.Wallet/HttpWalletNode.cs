@@ -94,6 +94,21 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
         Transaction? Parse(byte[] bytes) => Transaction.TryParse(bytes, out var read, out _) && read.Id == txid ? read : null;
     }
 
+    public async Task<Hash256?> FindFirstPayment(
+        Hash256 payer, Hash256 payee, int fromHeight, int toHeight, CancellationToken cancellation)
+    {
+        Hash256? first = null;
+        for (var query = FormattableString.Invariant($"before={toHeight + 1}:0"); query is not null;)
+        {
+            var page = await Get($"addresses/{payer}/history?{query}", ApiJson.Default.HistoryPage, cancellation);
+            if (page.Transactions.LastOrDefault(one => one.Height >= fromHeight && one.Sent > 0 && one.Other == $"{payee}") is { } found)
+                first = Hash256.Parse(found.Txid);
+            query = page.Transactions is [.., var last] && last.Height >= fromHeight ? page.Next?.Split('?')[^1] : null;
+        }
+
+        return first;
+    }
+
     public Task<Receipt> GetReceipt(Hash256 txid, CancellationToken cancellation) =>
         Get($"transactions/{txid}/receipt", ApiJson.Default.Receipt, cancellation);
 

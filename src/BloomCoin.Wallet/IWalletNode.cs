@@ -30,6 +30,9 @@ internal interface IWalletNode
     /// <summary>Returns a transaction that is pending or on the best chain; null if there is none.</summary>
     Task<Transaction?> Read(Hash256 txid, CancellationToken cancellation);
 
+    /// <summary>Returns the first transaction within some heights by which one address pays another one; null if there is none.</summary>
+    Task<Hash256?> FindFirstPayment(Hash256 payer, Hash256 payee, int fromHeight, int toHeight, CancellationToken cancellation);
+
     /// <summary>Returns the receipt of a transaction. If there is none, the refusal says why.</summary>
     Task<Receipt> GetReceipt(Hash256 txid, CancellationToken cancellation);
 

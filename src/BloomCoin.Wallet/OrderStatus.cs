@@ -1,54 +1,31 @@
 using BloomCoin.Chain;
-using BloomCoin.Wallet.Journals;
-using BloomCoin.Wallet.Paying;
+using BloomCoin.Keys;
 
 namespace BloomCoin.Wallet;
 
-/// <summary>What has become of an id.</summary>
+/// <summary>What has become of an id, with all its transactions.</summary>
 /// <param name="State">The state.</param>
 /// <param name="Transactions">The ids of the transactions that the node has for it, in the order of the payees.</param>
 /// <param name="Block">The block of the last of them, with its time; null if that one is pending, or if there is none.</param>
 public sealed record OrderStatus(OrderState State, IReadOnlyList<Hash256> Transactions, BlockPlaceFacts? Block)
 {
-    /// <summary>Asks a node. Only final claims are believed of a node that is behind.</summary>
-    internal static async Task<OrderStatus> Find(
-        IWalletNode node, Claims claims, string id, JournaledOrder? journaled, Rounds rounds, CancellationToken cancellation)
-    {
-        var found = new List<Claim?>();
-        await rounds.Repeat(async () =>
-        {
-            if (journaled is not null) await journaled.LookUp(node, cancellation);
-            return Outcome.Done;
-        }, cancellation);
-        for (var (number, count) = (0, journaled?.IsComplete == true ? 0 : 1); number < count; number++)
-        {
-            var name = Marks.NameOf(id, number);
-            found.Add(await rounds.Ask(async () => await claims.Find(name, cancellation) switch
-            {
-                (null or { IsFinal: false }, { } whyBehind) => throw new NodeException(whyBehind),
-                var (claim, _) => claim,
-            }, cancellation));
-            if (found is [{ IsFinal: true } first]) count = Marks.CountParts(first.Digest);
-        }
+    /// <summary>The payees whom final transactions have paid under the id.</summary>
+    /// <remarks>It lacks the payments to the payer itself that end a transaction and have no reference: they look like change.</remarks>
+    public IReadOnlyList<Payee> Paid { get; init => field = value ?? []; } = [];
 
-        return Of(journaled, found);
-    }
+    /// <summary>The payees of the transactions that are not final. They are probably paid, unless a cancellation wins.</summary>
+    public IReadOnlyList<Payee> Pending { get; init => field = value ?? []; } = [];
 
-    /// <param name="journaled">What a journal has of the id.</param>
-    /// <param name="marked">The claim of each other part; null for a part that has none.</param>
-    internal static OrderStatus Of(JournaledOrder? journaled, IEnumerable<Claim?> marked)
-    {
-        List<Claim?> parts =
-            [.. (journaled?.Parts ?? []).Select(part => new Claim(part.Transaction.Id, UInt128.One, part.Block)), .. marked];
-        var claims = parts.OfType<Claim>().ToList();
-        var paid = claims.Count(claim => claim.Digest != Marks.Cancelled);
-        var state = claims.Count == 0 ? OrderState.Unknown
-            : claims.Count < parts.Count || claims.Exists(claim => !claim.IsFinal) ? OrderState.Open
-            : paid == 0 ? OrderState.Cancelled
-            : paid < claims.Count ? OrderState.PartlyPaid
-            : OrderState.Paid;
-        return new(state, claims.ConvertAll(claim => claim.Txid), claims.LastOrDefault()?.Block);
-    }
+    /// <summary>The number of transactions that the order still needs, and that the node does not have.</summary>
+    public int UnsentParts { get; init; }
+
+    /// <summary>Returns who is paid and what is undecided, in a few words.</summary>
+    internal string Summarise() => string.Join(", ", ((string?[])
+    [
+        Paid.Count switch { 0 => "nobody is paid", 1 => "1 payee is paid", var count => $"{count} payees are paid" },
+        Pending.Count == 0 ? null : $"the payment to {Pending.Count} is not final",
+        UnsentParts == 0 ? null : $"{UnsentParts} of its {Transactions.Count + UnsentParts} transactions can still be sent",
+    ]).OfType<string>());
 }
 
 /// <summary>The states of an id. <see cref="Paid"/>, <see cref="Cancelled"/> and <see cref="PartlyPaid"/> are final.</summary>
@@ -66,6 +43,6 @@ public enum OrderState
     /// <summary>Nobody was paid, and nobody ever will be under this id.</summary>
     Cancelled = 3,
 
-    /// <summary>The first payees of an order with several transactions were paid before the rest was cancelled.</summary>
+    /// <summary>The payees in <see cref="OrderStatus.Paid"/> were paid, and a cancellation has stopped the rest of the order.</summary>
     PartlyPaid = 4,
 }

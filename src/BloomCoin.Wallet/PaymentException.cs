@@ -32,6 +32,9 @@ public sealed class PaymentException : Exception
 
     /// <summary>The number of the order's payees that have a transaction, and are or may be paid.</summary>
     public int Payees { get; internal set; }
+
+    /// <summary>Who is paid under the id, and what is undecided, as the call has last seen it; null if it has seen nothing.</summary>
+    public OrderStatus? Order { get; internal set; }
 }
 
 /// <summary>The reasons why an order is not known to be paid.</summary>
@@ -40,7 +43,7 @@ public enum PaymentFailure
     /// <summary>This call has paid no payee but the first <see cref="PaymentException.Payees"/>: it lacks money, fee or right.</summary>
     Refused = 0,
 
-    /// <summary>The id has a payment with other payees, amounts or references.</summary>
+    /// <summary>The id has a payment with other payees, amounts, references or sequence.</summary>
     OtherOrder = 1,
 
     /// <summary>For a minute, the node has rejected each transaction, but another node may have one. Repeat or cancel the id.</summary>
@@ -54,6 +57,6 @@ public enum PaymentFailure
     /// </summary>
     TimedOut = 4,
 
-    /// <summary>The id was cancelled. Nobody is paid under it but the first <see cref="PaymentException.Payees"/>.</summary>
+    /// <summary>The id was cancelled. Nobody is paid under it but those in <see cref="PaymentException.Order"/>.</summary>
     Cancelled = 5,
 }

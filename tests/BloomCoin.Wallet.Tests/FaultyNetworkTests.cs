@@ -124,6 +124,25 @@ public sealed class FaultyNetworkTests : IDisposable
         }
     }
 
+    [Theory, MemberData(nameof(Rotations))]   // the faulty node lists a coin that is spent
+    public void A_balancer_that_alternates_between_a_current_and_a_faulty_node_delays_a_payment_only_briefly(string name, int turn) =>
+        Search((random, time) =>
+        {
+            var fault = Enum.Parse<NodeFault>(name);
+            var network = new LaggingNetwork(random, time, _key.Address, [Coin], nodes: 2) { LongestLag = 10 };
+            using var node = network.Connect();
+            using var wallet = new BloomWallet(node, _key) { Random = random };
+            time.Run(async () =>
+            {
+                network.Nodes[0].Suffer(fault);
+                await PayAtCurrentNode(network, _key, new Payee(TestBlocks.Alice, Coin / 2));
+                (network.Balancer.Turn, var begun) = (turn, time.GetTimestamp());
+                Assert.NotNull((await wallet.Pay("x", new Payee(TestBlocks.Bob, 1))).Receipt);
+                Assert.InRange(time.GetElapsedTime(begun).TotalSeconds, 0, fault == NodeFault.Hangs ? 600 : 3);
+            });
+            Assert.Equal(Amounts(1), network.PaidTo(TestBlocks.Bob));
+        }, seeds: 4);
+
     [Fact]
     public void An_order_that_spends_a_coin_of_a_block_which_only_a_cut_off_sealer_has_is_paid_with_other_coins()
     {

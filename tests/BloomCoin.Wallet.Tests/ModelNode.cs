@@ -6,7 +6,8 @@ namespace BloomCoin.Wallet.Tests;
 /// <summary>The final transactions of a network in memory.</summary>
 internal sealed class ModelChain
 {
-    public Dictionary<Hash256, Transaction> Transactions { get; } = [];
+    /// <summary>Each transaction has a block of its own.</summary>
+    public OrderedDictionary<Hash256, Transaction> Transactions { get; } = [];
 
     public HashSet<OutPoint> Spent { get; } = [];
 
@@ -35,17 +36,16 @@ internal sealed class ModelChain
 /// </summary>
 internal sealed class ModelNode(ModelChain chain) : NodeStub
 {
-    private static readonly BlockPlaceFacts FinalBlock = new(7, new string('7', 64), new ConfirmationFacts(2, 3, 2));
-
-    private readonly HashSet<UInt128> _asked = [];
-
     public List<Transaction> Pool { get; } = [];
 
-    /// <summary>Whether the node seals its mempool before each look-up, except the first one of a name.</summary>
+    /// <summary>Whether the node seals its mempool before each look-up.</summary>
     public bool Seals { get; set; }
 
     /// <summary>Whether the outputs of pending transactions can be spent only after the next block.</summary>
     public bool IsChainFull { get; set; }
+
+    /// <summary>Whether the pending transactions are old enough to be replaced (spec/chain 4.4).</summary>
+    public bool Replaces { get; set; }
 
     public bool MayPay { get; set; } = true;
 
@@ -77,7 +77,7 @@ internal sealed class ModelNode(ModelChain chain) : NodeStub
         Hash256 payer, UInt128[] names, CancellationToken cancellation) =>
         Call(() =>
         {
-            if (!_asked.Add(names[0]) && Seals) Seal();
+            if (Seals) Seal();
             return new NodeAnswer<IReadOnlyList<ClaimFacts>>(ClaimsOf(payer, names));
         });
 
@@ -95,7 +95,7 @@ internal sealed class ModelNode(ModelChain chain) : NodeStub
         var all = coins.Aggregate(0ul, (sum, coin) => sum + coin.Amount);
         coins.RemoveAll(coin => coin.Pending && IsChainFull);
         var sum = coins.Aggregate(0ul, (sum, coin) => sum + coin.Amount);
-        return new NodeAnswer<AvailableFacts>(new(address.ToString(), 7, sum, 0, all - sum, [.. coins.Take(999)])
+        return new NodeAnswer<AvailableFacts>(new(address.ToString(), chain.Transactions.Count, sum, 0, all - sum, [.. coins.Take(999)])
         {
             FeeRate = chain.FeeRate ?? 1,
             Claims = ClaimsOf(address, names),
@@ -112,8 +112,9 @@ internal sealed class ModelNode(ModelChain chain) : NodeStub
         OnSubmission?.Invoke(transaction);
         if (Lookup(transaction.Id) is not null) return new NodeAnswer<Hash256>(transaction.Id);
         var inputs = transaction.Inputs.Select(input => input.Spends).ToList();
-        if (inputs.Exists(chain.Spent.Contains)) throw Refusal("Invalid", FinalBlock);
+        if (inputs.Exists(chain.Spent.Contains)) throw Refusal("Invalid", BlockAt(chain.Transactions.Count));
         if (inputs.Exists(input => Lookup(input.TxId) is null)) throw Refusal("Invalid");
+        if (Replaces && FindRival(transaction) is { Block: null } held) Replace(Lookup(Hash256.Parse(held.Txid))!, FeeOf(transaction));
         if (inputs.Exists(SpentByPool().Contains)) throw Refusal("Conflict");
         if (FindRival(transaction) is { } rival) throw Refusal(rival.Block is null ? "Conflict" : "Invalid", rival.Block);
         Assert.InRange(transaction.Bytes.Length, 1, Constants.MaxTransactionLength);
@@ -133,6 +134,11 @@ internal sealed class ModelNode(ModelChain chain) : NodeStub
 
     public override Task<Transaction?> Read(Hash256 txid, CancellationToken cancellation) => Call(() => Lookup(txid));
 
+    public override Task<Hash256?> FindFirstPayment(
+        Hash256 payer, Hash256 payee, int fromHeight, int toHeight, CancellationToken cancellation) => Call(() =>
+        chain.Transactions.Values.Take(toHeight).Skip(fromHeight - 1)
+            .FirstOrDefault(one => PayerOf(one) == payer && one.Outputs.Any(output => output.Address == payee))?.Id);
+
     public override Task<TimeSpan?> FindBlockTime(CancellationToken cancellation) => Task.FromResult(BlockTime);
 
     public ulong FeeOf(Transaction transaction) => checked(
@@ -142,13 +148,22 @@ internal sealed class ModelNode(ModelChain chain) : NodeStub
     private static NodeException Refusal(string outcome, BlockPlaceFacts? rival = null) =>
         new(outcome) { Status = HttpStatusCode.UnprocessableEntity, Outcome = outcome, Rival = rival };
 
-    private BlockPlaceFacts? BlockOf(Hash256 txid) => chain.Transactions.ContainsKey(txid) ? FinalBlock : null;
+    private static BlockPlaceFacts BlockAt(int height) => new(height, new string('7', 64), new ConfirmationFacts(2, 3, 2));
+
+    private BlockPlaceFacts? BlockOf(Hash256 txid) => chain.Transactions.IndexOf(txid) is >= 0 and var at ? BlockAt(at + 1) : null;
+
+    private void Replace(Transaction held, ulong fee)
+    {
+        List<Transaction> replaced = [held];
+        replaced.AddRange(Pool.Where(one => one.Inputs.Any(input => replaced.Exists(parent => parent.Id == input.Spends.TxId))));
+        if (fee > replaced.Aggregate(FeeOf(held), (sum, one) => sum + FeeOf(one))) Pool.RemoveAll(replaced.Contains);
+    }
 
     private Hash256? PayerOf(Transaction transaction) =>
         transaction.Inputs[0].Spends is var first ? Lookup(first.TxId)?.Outputs[(int)first.Index].Address : null;
 
     private List<ClaimFacts> ClaimsOf(Hash256 payer, UInt128[] names) => ClaimsOf(
-        chain.Transactions.Values.Concat(Pool).Where(one => PayerOf(one) == payer).Select(one => (one, BlockOf(one.Id))), names);
+        chain.Transactions.Values.Concat(Pool).Where(one => PayerOf(one) == payer).Select(one => (one, BlockOf(one.Id))), names, FeeOf);
 
     /// <summary>Returns the claim that another transaction has of the same name.</summary>
     private ClaimFacts? FindRival(Transaction transaction) => Mark.Of(transaction) is { } mark

@@ -7,10 +7,14 @@ namespace BloomCoin.Wallet.Tests;
 internal abstract class NodeStub : IWalletNode
 {
     /// <summary>Returns the first claim of each name among the transactions of one payer.</summary>
-    public static List<ClaimFacts> ClaimsOf(IEnumerable<(Transaction Transaction, BlockPlaceFacts? Block)> all, UInt128[] names) =>
+    public static List<ClaimFacts> ClaimsOf(
+        IEnumerable<(Transaction Transaction, BlockPlaceFacts? Block)> all, UInt128[] names, Func<Transaction, ulong>? feeOf = null) =>
     [
         .. all.Select(one => Mark.Of(one.Transaction) is { } mark && names.Contains(mark.Name)
                 ? new ClaimFacts(Mark.ToText(mark.Name), Mark.ToText(mark.Digest), $"{one.Transaction.Id}", one.Block)
+                {
+                    Fee = one.Block is null ? feeOf?.Invoke(one.Transaction) : null,
+                }
                 : null)
             .OfType<ClaimFacts>().DistinctBy(claim => claim.Name),
     ];
@@ -29,6 +33,9 @@ internal abstract class NodeStub : IWalletNode
     public virtual Task CheckRightToPay(CancellationToken cancellation) => Task.CompletedTask;
 
     public virtual Task<KnownTransaction?> Find(Hash256 txid, CancellationToken cancellation) => throw new NotSupportedException();
+
+    public virtual Task<Hash256?> FindFirstPayment(Hash256 payer, Hash256 payee, int fromHeight, int toHeight, CancellationToken cancellation) =>
+        throw new NotSupportedException();
 
     public virtual Task<bool> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation) => Task.FromResult(false);
 

@@ -6,12 +6,12 @@ using BloomCoin.Keys;
 namespace BloomCoin.Wallet.Tests;
 
 /// <summary>
-/// Programs without any memory pay two versions of each order, and cancel it. The node's own rule judges the blocks, and every signed
-/// transaction can arrive at any later time.
+/// Programs without any memory pay two versions of each order, cancel it, and ask for it. The node's own rule judges the blocks, and every
+/// signed transaction can arrive at any later time. In half of the runs, the key has a predecessor, which a thief has.
 /// </summary>
 public sealed class OrderSearchTests
 {
-    private const int Seeds = 60, Ids = 3;
+    private const int Seeds = 60, Ids = 3, Cancel = -1, Ask = -2;
 
     [Theory, InlineData(0), InlineData(12), InlineData(int.MaxValue)]   // the rule from the start, from midway, and never
     public void No_id_is_paid_twice_or_from_two_versions_no_affordable_order_is_refused_and_every_order_ends(int ruleFrom) =>
@@ -42,16 +42,16 @@ public sealed class OrderSearchTests
         }
     }
 
-    /// <summary>Returns one of the two versions of an order. The last order has three parts. An amount names its payee.</summary>
-    private static WalletOrder OrderOf(int id, int version) => new(Enumerable.Range(1, id == Ids - 1 ? 81 : 1)
+    /// <summary>Returns one of the two versions of an order. The last order has four parts. An amount names its payee.</summary>
+    private static WalletOrder OrderOf(int id, int version) => new(Enumerable.Range(1, id == Ids - 1 ? 121 : 1)
         .Select(payee => new Payee(TestBlocks.Bob, (ulong)((10_000 * id) + (1000 * version) + payee), new string('x', 128))));
 
     private static void Play(World world, Random random, SimulatedTime time)
     {
-        var said = new List<(int Id, int Version, OrderState State, int Restores)>();
+        var checks = new List<(int Restores, Action Check)>();
         time.Run(async () =>
         {
-            await Task.WhenAll(from id in Enumerable.Range(0, Ids) from _ in Enumerable.Range(0, 4) select RunProgram(id));
+            await Task.WhenAll(from id in Enumerable.Range(0, Ids) from _ in Enumerable.Range(0, 5) select RunProgram(id));
             await Task.Delay(TimeSpan.FromSeconds(45), time);
 
             // After a restore, the operator repeats each order.
@@ -64,23 +64,27 @@ public sealed class OrderSearchTests
             await Task.Delay(TimeSpan.FromSeconds(20), time);
         });
 
-        var paid = world.Final.SelectMany(transaction => transaction.Outputs).Where(output => output.Address == TestBlocks.Bob)
-            .Select(output => (int)output.Amount).ToLookup(amount => amount / 10_000);
-        Assert.All(paid, amounts => Assert.True(amounts.Distinct().Count() == amounts.Count(), "a payee is paid twice"));
-        Assert.All(paid, amounts => Assert.True(amounts.DistinctBy(amount => amount / 1000).Count() == 1, "two versions are paid twice"));
-        foreach (var (id, version, state, _) in said.Where(word => word.Restores == world.Restores))
+        foreach (var paid in Enumerable.Range(0, Ids).Select(PaidUnder))
         {
-            var (count, all) = (paid[id].Count(amount => version < 0 || amount / 1000 % 10 == version), OrderOf(id, 0).Payees.Count);
-            Assert.Equal(state, count == 0 ? OrderState.Cancelled : count == all ? OrderState.Paid : OrderState.PartlyPaid);
+            Assert.True(paid.Distinct().Count() == paid.Count, "a payee is paid twice");
+            Assert.True(paid.DistinctBy(amount => amount / 1000).Count() <= 1, "two versions are paid twice");
+            Assert.True(paid.Select(amount => amount % 1000).SequenceEqual(Enumerable.Range(1, paid.Count)), "the order has a hole");
         }
+
+        checks.FindAll(one => one.Restores == world.Restores).ForEach(one => one.Check());
+
+        List<int> PaidUnder(int id) =>
+        [
+            .. world.Final.SelectMany(transaction => transaction.Outputs).Where(output => output.Address == TestBlocks.Bob)
+                .Select(output => (int)output.Amount).Where(amount => amount / 10_000 == id).Order(),
+        ];
 
         async Task RunProgram(int id)
         {
             await Task.Delay(TimeSpan.FromMilliseconds(random.Next(20_000)), time);
-            await Act(id, random.GetItems([0, 0, 0, 0, 1, 1, 1, -1], 1)[0]);
+            await Act(id, random.GetItems([0, 0, 0, 0, 1, 1, 1, Cancel, Cancel, Ask], 1)[0]);
         }
 
-        // Version -1 cancels. Another order's id counts as cancelled for this version.
         async Task Act(int id, int version)
         {
             while (true)
@@ -89,23 +93,43 @@ public sealed class OrderSearchTests
                 var restores = world.Restores;
                 try
                 {
-                    var state = version < 0 ? (await wallet.Cancel($"{id}")).State
-                        : (await wallet.Pay($"{id}", OrderOf(id, version))).IsFinal ? OrderState.Paid
-                        : OrderState.Open;
-                    said.Add((id, version, state, restores));
+                    if (version >= 0)
+                    {
+                        var order = OrderOf(id, version) with { Fee = random.Next(3) == 0 ? PaymentFee.PerByte(3) : null };
+                        Assert.True((await wallet.Pay($"{id}", order)).IsFinal);
+                        checks.Add((restores, () => Assert.Equal(order.Payees.Select(payee => (int)payee.Amount), PaidUnder(id))));
+                        return;
+                    }
+
+                    if (version == Cancel) world.Cancelled.Add(id);
+                    var status = await (version == Cancel ? wallet.Cancel($"{id}") : wallet.FindOrder($"{id}"));
+                    Assert.True(version == Ask || status.State is not (OrderState.Open or OrderState.Unknown));
+                    checks.Add((restores, () => Check(id, status)));
                     return;
                 }
-                catch (PaymentException failure) when (failure.Failure is PaymentFailure.OtherOrder or PaymentFailure.Cancelled)
+                catch (PaymentException failure)
                 {
-                    said.Add((id, version, failure.Payees > 0 ? OrderState.PartlyPaid : OrderState.Cancelled, restores));
+                    Assert.NotEqual(PaymentFailure.Refused, failure.Failure);
+                    if (failure.Order is { } status) checks.Add((restores, () => Check(id, status)));
+                    if (failure.Failure is not (PaymentFailure.OtherOrder or PaymentFailure.Cancelled)) continue;
+                    Assert.True(failure.Failure == PaymentFailure.OtherOrder || world.Cancelled.Contains(id), "a thief has cancelled");
+                    checks.Add((restores, () => Assert.Equal(PaidUnder(id).Count(one => one / 1000 % 10 == version), failure.Payees)));
                     return;
                 }
-                catch (Exception failure) when (failure is OperationCanceledException or NodeException
-                    or PaymentException { Failure: not PaymentFailure.Refused })
+                catch (Exception failure) when (failure is OperationCanceledException or NodeException)
                 {
                     // The program starts again.
                 }
             }
+        }
+
+        void Check(int id, OrderStatus status)
+        {
+            var (paid, hasEnded) = (PaidUnder(id), status.State is not (OrderState.Open or OrderState.Unknown));
+            Assert.Equal(hasEnded ? paid : paid.Take(status.Paid.Count), status.Paid.Select(payee => (int)payee.Amount));
+            var all = OrderOf(id, 0).Payees.Count;
+            if (hasEnded)
+                Assert.Equal(paid.Count == 0 ? OrderState.Cancelled : paid.Count == all ? OrderState.Paid : OrderState.PartlyPaid, status.State);
         }
     }
 
@@ -132,9 +156,11 @@ public sealed class OrderSearchTests
         {
             (_random, _time, _ruleFrom) = (random, time, ruleFrom);
             var outputs = Enumerable.Repeat(new TransactionOutput(100_000_000, Key.Address), random.GetItems([1, 3, 12], 1)[0]);
-            var (funding, coins) = (Transaction.Create([new(TestBlocks.Somewhere(1), default)], [.. outputs]), new CoinView(_ => default));
-            coins.Apply(funding, 0);
-            _tip = _final = new Tip(null, 0, coins, [funding]);
+            List<Transaction> first = [Transaction.Create([new(TestBlocks.Somewhere(1), default)], [.. outputs])];
+            if (random.Next(2) == 0) first.AddRange(Succeed());
+            var coins = new CoinView(_ => default);
+            first.ForEach(transaction => coins.Apply(transaction, 0));
+            _tip = _final = new Tip(null, 0, coins, first);
             _views = [new(_tip, 0, []), new(_tip, 0, []), new(_tip, 0, [])];
             time.After(TimeSpan.FromSeconds(1), Step);
         }
@@ -144,6 +170,9 @@ public sealed class OrderSearchTests
         public bool ObeysRule { get; init; } = true;
 
         public bool NamesOldest { get; init; } = true;
+
+        /// <summary>The ids that a program has tried to cancel.</summary>
+        public HashSet<int> Cancelled { get; } = [];
 
         public int Restores { get; private set; }
 
@@ -169,7 +198,7 @@ public sealed class OrderSearchTests
             var hasRule = view.FinalHeight + 1 >= _ruleFrom || !NamesOldest;
             return new NodeAnswer<AvailableFacts>(new($"{payer}", view.Tip.Height, (ulong)free.Sum(coin => (long)coin.Amount), 0, 0, free)
             {
-                Claims = ClaimsOf(all.Select(one => (one.Transaction, view.PlaceOf(one.Height))), names),
+                Claims = ClaimsOf(view, payer, names),
                 MustSpend = hasRule || !free.Contains(oldest) ? null : oldest,
                 MustWait = hasRule || free.Contains(oldest) ? null : true,
             });
@@ -177,8 +206,7 @@ public sealed class OrderSearchTests
 
         public override Task<NodeAnswer<IReadOnlyList<ClaimFacts>>> FindClaims(
             Hash256 payer, UInt128[] names, CancellationToken cancellation) =>
-            Call(view => new NodeAnswer<IReadOnlyList<ClaimFacts>>(
-                ClaimsOf(view.All.Select(one => (one.Transaction, view.PlaceOf(one.Height))), names)));
+            Call(view => new NodeAnswer<IReadOnlyList<ClaimFacts>>(ClaimsOf(view, payer, names)));
 
         public override Task<NodeAnswer<Hash256>> Submit(Transaction transaction, CancellationToken cancellation) => Call(view =>
         {
@@ -192,6 +220,40 @@ public sealed class OrderSearchTests
 
         public override Task<Transaction?> Read(Hash256 txid, CancellationToken cancellation) =>
             Call(view => view.All.Select(one => one.Transaction).FirstOrDefault(one => one.Id == txid));
+
+        public override Task<KnownTransaction?> Find(Hash256 txid, CancellationToken cancellation) => Call(view =>
+            view.All.Where(one => one.Transaction.Id == txid).Select(one => new KnownTransaction(view.PlaceOf(one.Height))).FirstOrDefault());
+
+        public override Task<Hash256?> FindFirstPayment(
+            Hash256 payer, Hash256 payee, int fromHeight, int toHeight, CancellationToken cancellation) =>
+            Call(view => (Hash256?)view.All.ElementAt(4).Transaction.Id);
+
+        private static List<ClaimFacts> ClaimsOf(View view, Hash256 payer, UInt128[] names)
+        {
+            var coins = Apply(view);
+            return ClaimsOf(
+                view.All.Where(one => coins.Find(one.Transaction.Inputs[0].Spends).Coin.Address == payer)
+                    .Select(one => (one.Transaction, view.PlaceOf(one.Height))),
+                names,
+                one => (ulong)(one.Inputs.Sum(input => (long)coins.Find(input.Spends).Coin.Amount) - one.Outputs.Sum(to => (long)to.Amount)));
+        }
+
+        /// <summary>Returns the transactions by which the key has succeeded one that has paid the first id. A thief then uses that one.</summary>
+        private List<Transaction> Succeed()
+        {
+            var old = TestBlocks.Alice;
+            var funding = Transaction.Create(
+                [new(TestBlocks.Somewhere(2), default)], [new(100_000, Key.Address), .. Enumerable.Repeat(new TransactionOutput(100_000, old), 4)]);
+            _signed.Add(OldRecords.Marked(new(funding.Id, 3), "1", OrderOf(1, 0), new TransactionOutput(1, old)));
+            _signed.Add(OldRecords.Marked(new(funding.Id, 4), "2", order: null, new TransactionOutput(1, old)));
+            return
+            [
+                funding,
+                OldRecords.Marked(new(funding.Id, 1), "0", OrderOf(0, 0)),
+                OldRecords.Record(new(funding.Id, 0), 1, old),
+                TestBlocks.Spend(new(funding.Id, 2), 1, Key.Address),
+            ];
+        }
 
         private static CoinView Apply(View view)
         {

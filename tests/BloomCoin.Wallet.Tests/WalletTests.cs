@@ -144,44 +144,6 @@ public sealed class WalletTests : IDisposable
         Assert.Equal(paymentWins, _chain.PaidTo(TestBlocks.Bob).Any());
     }
 
-    [Fact]
-    public async Task The_later_parts_of_an_order_wait_for_the_first_and_can_be_cancelled()
-    {
-        _chain.Fund(_key.Address, 50 * Coin, 50 * Coin);
-        var order = new WalletOrder(Enumerable.Repeat(new Payee(TestBlocks.Bob, 1), 401));
-        _node.Seals = false;
-        Assert.Equal(200, (await Assert.ThrowsAsync<PaymentException>(() => _wallet.Send("x", order, TimeSpan.Zero))).Payees);
-        Assert.Single(_node.Pool);
-
-        _node.Seals = true;
-        Assert.Equal(OrderState.Open, (await _wallet.FindOrder("x")).State);
-        Assert.Equal(OrderState.PartlyPaid, (await _wallet.Cancel("x")).State);
-        var failure = await Assert.ThrowsAsync<PaymentException>(() => _wallet.Pay("x", order));
-        Assert.Equal((PaymentFailure.Cancelled, 200, 200), (failure.Failure, failure.Payees, _chain.PaidTo(TestBlocks.Bob).Count()));
-    }
-
-    [Fact]   // a wallet of the third key was open before the succession
-    public async Task A_key_pays_no_id_again_that_one_of_its_predecessors_has_paid()
-    {
-        using PrivateKey second = TestBlocks.VectorKey(2), third = TestBlocks.VectorKey(3), side = TestBlocks.VectorKey(4);
-        using BloomWallet middle = Open(_node, second), last = Open(_node, third), beside = Open(_node, side);
-        _chain.Fund(_key.Address, 50 * Coin);
-        _chain.Fund(side.Address, 50 * Coin);
-        var payee = new Payee(TestBlocks.Bob, Coin);
-        await _wallet.Pay("a", payee);
-        await beside.Pay("b", payee);
-        Assert.Equal(OrderState.Unknown, (await last.FindOrder("a")).State);
-        foreach (var (from, to) in ((BloomWallet, PrivateKey)[])[(_wallet, second), (middle, third), (beside, third), (middle, third)])
-        {
-            using var heir = Open(_node, to);
-            await heir.Succeed(from, default);
-            await from.Pay($"move to {to.Address}", WalletOrder.All(new Payee(to.Address, 0)));
-        }
-
-        foreach (var id in (string[])["a", "b", "c"]) Assert.Equal(id != "c", (await last.Pay(id, payee)).IsRepeated);
-        Assert.Equal(3, _chain.PaidTo(TestBlocks.Bob).Count());
-    }
-
     [Fact]   // also when the first one spends all coins, so that the others find too little
     public async Task Programs_that_pay_the_same_id_at_the_same_time_all_get_the_one_payment()
     {

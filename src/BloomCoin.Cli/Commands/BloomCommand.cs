@@ -32,6 +32,7 @@ public static class BloomCommand
                is not current, a file or output that cannot be read or written
           3    done, but the output could not be written: do not repeat a payment; standard error names it
           4    a payment with --no-wait is not final yet, or a change approved but not adopted yet: repeat the command
+          5    a payment without --id was made before, so nothing was paid: add --id or --again to pay it anew
           130  stopped with Ctrl+C
         """;
 

@@ -35,6 +35,10 @@ internal static class TableFile
     /// <summary>Returns the sum of all amounts, in units.</summary>
     public static UInt128 Sum(this PayeeFile table) => table.Payees.Aggregate(UInt128.Zero, (sum, payee) => sum + payee.Amount);
 
+    /// <summary>Returns a payee's address, amount and reference in one line.</summary>
+    public static string Describe(this FactSheet sheet, Payee payee) =>
+        $"{sheet.Address(payee.Address)} {sheet.Coins(payee.Amount)} {payee.Reference}".TrimEnd();
+
     /// <summary>Writes what was read from which column, what was ignored, and which lines repeat others.</summary>
     public static void WriteTo(this PayeeFile table, FactSheet sheet)
     {

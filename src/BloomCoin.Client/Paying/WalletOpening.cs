@@ -96,6 +96,20 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
         return (await Translate(node.Chain.FindTransaction(txid, cancellation)))?.Parse();
     }
 
+    public async Task<Hash256?> FindFirstPayment(
+        Hash256 payer, Hash256 payee, int fromHeight, int toHeight, CancellationToken cancellation)
+    {
+        Hash256? first = null;
+        for (TransactionPlace? before = new(toHeight + 1, 0); before?.Height >= fromHeight;)
+        {
+            var page = (await Translate(node.Ledger.GetHistory(payer, before, count: 100, cancellation))).Transactions;
+            first = page.LastOrDefault(one => one.Place.Height >= fromHeight && one.Sent > 0 && one.Other == payee)?.Txid ?? first;
+            before = page.LastOrDefault()?.Place;
+        }
+
+        return first;
+    }
+
     public async Task<Receipt> GetReceipt(Hash256 txid, CancellationToken cancellation)
     {
         var (receipt, whyNot) = await Translate(node.Chain.FindReceipt(txid, cancellation));

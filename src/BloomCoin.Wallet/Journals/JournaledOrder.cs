@@ -75,15 +75,18 @@ internal sealed class JournaledOrder
     }
 
     /// <summary>Asks where the stored transactions are, and changes nothing.</summary>
-    public async Task LookUp(IWalletNode node, CancellationToken cancellation)
+    public async Task LookUp(IWalletNode node, Rounds rounds, CancellationToken cancellation)
     {
         foreach (var part in _stored.All.Where(part => _found.GetValueOrDefault(part.First) is not { IsFinal: true }))
         {
             _found.Remove(part.First);
             foreach (var version in part.Versions)
             {
-                if (await node.Find(version.Id, cancellation) is { } place)
-                    _found[part.First] = new PayoutPart(version, part.First, part.Count) { Block = place.Block };
+                var places = await rounds.AskEach(
+                    async () => new NodeAnswer<KnownTransaction?>(await node.Find(version.Id, cancellation)),
+                    place => place?.Block?.IsFinal() == true);
+                if (places.TrueForAll(place => place.Value is not null))
+                    _found[part.First] = new PayoutPart(version, part.First, part.Count) { Block = places[^1].Value!.Block };
             }
         }
     }
@@ -92,10 +95,12 @@ internal sealed class JournaledOrder
     public async Task<Outcome> Finish(Payer payer, Rounds rounds, CancellationToken cancellation)
     {
         rounds.IsPatient |= _stored.All.Count > 0;
-        for (var left = rounds.DrawLookUps(); left > 0; left--) await LookUp(payer.Node, cancellation);
+        await LookUp(payer.Node, rounds, cancellation);
         foreach (var part in _stored.All.Where(part => !_found.ContainsKey(part.First)).ToList())
         {
-            if (await Submit(part, payer, cancellation) is { } accepted)
+            if (await rounds.AskEach(
+                    async () => new NodeAnswer<Transaction?>(await Submit(part, payer, cancellation)), version => version is null)
+                is [.., { Value: { } accepted }])
             {
                 _found[part.First] = new PayoutPart(accepted, part.First, part.Count);
                 continue;
@@ -135,9 +140,7 @@ internal sealed class JournaledOrder
             await payer.Node.Submit(payer.Key.Sign(Payer.WithVersion(rival.Transaction, 1)), cancellation);
     }
 
-    private IEnumerable<Payee> ReadPayees() => _stored.All.SelectMany(part => part.Versions[0].Outputs
-        .Zip(PaymentReference.ReadAll(part.Versions[0].Outputs), (output, reference) => new Payee(output.Address, output.Amount, reference))
-        .Where(payee => payee.Amount > 0).Take(part.Count));
+    private IEnumerable<Payee> ReadPayees() => _stored.All.SelectMany(part => Claim.ReadOutputs(part.Versions[0]).Take(part.Count));
 
     /// <summary>Returns the version of a part that the node accepts; null if all are lost.</summary>
     /// <exception cref="NodeException">The node refuses a version that is not proved lost.</exception>

@@ -5,9 +5,8 @@ namespace BloomCoin.Wallet.Paying;
 
 /// <summary>One answer of a node about the coins of a key. The node may lack the wallet's latest payments.</summary>
 /// <param name="facts">The answer.</param>
-/// <param name="name">The name that was looked up with it.</param>
-/// <param name="claim">The claim of that name; null if it has none.</param>
-internal sealed class CoinList(AvailableFacts facts, UInt128 name, Claim? claim)
+/// <param name="claims">The names that were looked up with it, and their claims.</param>
+internal sealed class CoinList(AvailableFacts facts, Dictionary<UInt128, Claim?> claims)
 {
     /// <summary>How many coins are tried first. Choosing among all 999 takes longer than the rest of a payment.</summary>
     private const int Few = 16;
@@ -17,9 +16,7 @@ internal sealed class CoinList(AvailableFacts facts, UInt128 name, Claim? claim)
 
     public AvailableFacts Facts => facts;
 
-    public UInt128 Name => name;
-
-    public Claim? Claim => claim;
+    public IReadOnlyDictionary<UInt128, Claim?> Claims => claims;
 
     /// <summary>Whether the network accepts each claim once, so that a payment may spend any coins.</summary>
     public bool HasRule => facts is { MustSpend: null, MustWait: not true };
@@ -30,10 +27,14 @@ internal sealed class CoinList(AvailableFacts facts, UInt128 name, Claim? claim)
     /// <summary>Whether another node has shown more blocks.</summary>
     public bool IsBehind { get; init; }
 
+    /// <summary>Returns the largest free coin that a transaction has made; null if the list has none.</summary>
+    public SpendableCoin? FindChange(Hash256 txid, Func<OutPoint, bool> isTaken) =>
+        Array.FindIndex(_coins, coin => coin.Output.TxId == txid && !isTaken(coin.Output)) is >= 0 and var at ? _coins[at] : null;
+
     /// <summary>Returns the answer without some coins.</summary>
-    public AvailableFacts Without(Func<OutPoint, bool> isTaken)
+    public AvailableFacts Without(Func<SpendableCoin, bool> isTaken)
     {
-        var taken = Enumerable.Range(0, _coins.Length).ToLookup(at => isTaken(_coins[at].Output), at => facts.Outputs[at]);
+        var taken = Enumerable.Range(0, _coins.Length).ToLookup(at => isTaken(_coins[at]), at => facts.Outputs[at]);
         return facts with { Outputs = [.. taken[false]], Available = facts.Available - Math.Min(facts.Available, Sum(taken[true])) };
     }
 

@@ -5,8 +5,8 @@ namespace BloomCoin.Wallet.Paying;
 
 /// <summary>Lets one call of a wallet at a time choose coins, and remembers which ones the calls have taken. Thread-safe.</summary>
 /// <remarks>
-/// This memory only avoids conflicts; paying once does not rest on it. One request for the coins serves all calls that were waiting when
-/// it was made. So does its failure: during an outage, the calls fail together, not one after another.
+/// This memory only avoids conflicts; paying once does not rest on it. One request for the coins also looks up the names of the calls that
+/// wait, and serves them all. So does its failure: during an outage, the calls fail together, not one after another.
 /// </remarks>
 internal sealed class Coins(Claims claims, TimeProvider time) : IDisposable
 {
@@ -18,8 +18,11 @@ internal sealed class Coins(Claims claims, TimeProvider time) : IDisposable
     private readonly Dictionary<OutPoint, (Hash256 Txid, UInt128? Name, long Since)> _taken = [];
     private readonly Dictionary<Choice, TaskCompletionSource> _submissions = [];
 
-    /// <summary>The answer to the last request, and the value of <see cref="_submitted"/> before it.</summary>
-    private (CoinList? List, NodeException? Failure, long Submitted) _last;
+    /// <summary>The names of the calls that wait for their turn or have it, oldest first.</summary>
+    private readonly LinkedList<UInt128> _waiting = [];
+
+    /// <summary>The answer to the last request, the value of <see cref="_submitted"/> before it, and whether all nodes were asked.</summary>
+    private (CoinList? List, NodeException? Failure, long Submitted, bool IsOfAll) _last;
 
     /// <summary>The greatest height that a node has shown. It expires, because a network can be restored from a backup.</summary>
     private (int Height, long Since) _highest;
@@ -27,23 +30,25 @@ internal sealed class Coins(Claims claims, TimeProvider time) : IDisposable
     private long _requests, _submitted;
 
     /// <summary>Chooses coins from a recent list, and takes them. Call <see cref="EndSubmission"/> for a choice that has steps.</summary>
-    /// <param name="name">The name of the part. Without the chain's rule, the list must be from the look-up of this name.</param>
+    /// <param name="name">The name of the part. The list has its look-up.</param>
     /// <param name="choose">Makes the choice.</param>
+    /// <param name="rounds">The loop of the call.</param>
     /// <param name="cancellation">Ends the wait.</param>
-    public async Task<Choice> Take(UInt128 name, Func<CoinList, Task<Choice>> choose, CancellationToken cancellation)
+    public async Task<Choice> Take(UInt128 name, Func<CoinList, Task<Choice>> choose, Rounds rounds, CancellationToken cancellation)
     {
-        var before = Interlocked.Read(ref _requests);
-        await _turn.WaitAsync(cancellation);
+        var (before, place) = (Interlocked.Read(ref _requests), new LinkedListNode<UInt128>(name));
+        lock (_lock) _waiting.AddLast(place);
+        var turn = _turn.WaitAsync(cancellation);
         try
         {
+            await turn;
             if (_requests != before && _last.Failure is { } failure) ExceptionDispatchInfo.Throw(failure);
-            var list = _requests != before && _last.List is { HasRule: true } shared ? shared : await Read(name, cancellation);
-            var choice = await choose(list);
+            var isShared = _requests != before && _last.List?.Claims.ContainsKey(name) == true && (_last.IsOfAll || !rounds.AsksAll);
+            var choice = await choose(isShared ? _last.List! : await Read(name, rounds, cancellation));
 
-            // The change of the other calls may help. Only the name's own look-up shows that the money has not gone to this very order.
-            if (choice is Choice.Wait or Choice.Lack
-                && (await AwaitSubmissions(cancellation) != _last.Submitted || (choice is Choice.Lack && list.Name != name)))
-                choice = await choose(await Read(name, cancellation));
+            // The change of the other calls may help.
+            if (choice is Choice.Wait or Choice.Lack && await AwaitSubmissions(cancellation) != _last.Submitted)
+                choice = await choose(await Read(name, rounds, cancellation));
 
             if (choice is Choice.Spend(var steps, _))
             {
@@ -55,7 +60,8 @@ internal sealed class Coins(Claims claims, TimeProvider time) : IDisposable
         }
         finally
         {
-            _turn.Release();
+            lock (_lock) _waiting.Remove(place);
+            if (turn.IsCompletedSuccessfully) _turn.Release();
         }
     }
 
@@ -114,28 +120,41 @@ internal sealed class Coins(Claims claims, TimeProvider time) : IDisposable
         return Interlocked.Read(ref _submitted);
     }
 
-    private async Task<CoinList> Read(UInt128 name, CancellationToken cancellation)
+    /// <summary>Returns the list with the most blocks. Among those, it prefers a node that lacks the claim, and so needs a transaction.</summary>
+    private async Task<CoinList> Read(UInt128 name, Rounds rounds, CancellationToken cancellation)
     {
         _last = default;
         Interlocked.Increment(ref _requests);
         var submitted = Interlocked.Read(ref _submitted);
+        UInt128[] names;
+        lock (_lock) names = [.. _waiting.Prepend(name).Distinct().Take(Claims.MaxNames)];
         try
         {
-            var (funds, claim) = await claims.FindWithFunds(name, cancellation);
-            var list = new CoinList(funds.Value, name, claim) { WhyBehind = funds.WhyBehind, IsBehind = IsBehind(funds.Value.Height) };
+            var lists = await rounds.AskEach(ReadOnce, list => list.Claims[name]?.IsFinal == true);
+            var best = lists.Select(list => list.Value).MaxBy(list => (list.Facts.Height, list.Claims[name] is null, list.Facts.Available))!;
             lock (_lock)
             {
                 foreach (var (coin, _) in _taken.Where(taken => time.GetElapsedTime(taken.Value.Since) > LongestLag)) _taken.Remove(coin);
             }
 
-            // An answer with a claim has not shown whether there is a new record of a predecessor, so it serves no other call.
-            _last = (claim is null ? list : null, null, submitted);
-            return list;
+            _last = (best, null, submitted, rounds.AsksAll && best.Claims[name]?.IsFinal != true);
+            return best;
         }
         catch (NodeException failure)
         {
-            _last = (null, failure, submitted);
+            _last = (null, failure, submitted, false);
             throw;
+        }
+
+        async Task<NodeAnswer<CoinList>> ReadOnce()
+        {
+            var ((funds, whyBehind), found) = await claims.FindWithFunds(names, rounds, cancellation);
+            var list = new CoinList(funds, names.Zip(found).ToDictionary())
+            {
+                WhyBehind = whyBehind,
+                IsBehind = whyBehind is null && IsBehind(funds.Height),
+            };
+            return new(list, list.IsBehind ? "the node is behind another one" : whyBehind);
         }
     }
 }

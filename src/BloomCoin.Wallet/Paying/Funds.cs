@@ -31,8 +31,8 @@ internal sealed class Funds(AvailableFacts available, PrivateKey key, WalletOrde
     /// <summary>A fixed fee would be due for each of the many small joins.</summary>
     private bool JoinsInParallel => blockTime <= QuickBlocks && _fee.For(0) == 0;
 
-    /// <summary>The coin that a marked payment must spend while the network lacks the rule of claims; otherwise null.</summary>
-    public SpendableCoin? Oldest { get; } = available.MustSpend is { } coin ? Convert(coin) : null;
+    /// <summary>The coins that the next payment must spend, such as the oldest one while the network lacks the rule of claims.</summary>
+    public IReadOnlyList<SpendableCoin> Required { get; set; } = available.MustSpend is { } coin ? [Convert(coin)] : [];
 
     public static async Task<Funds> Of(AvailableFacts available, Payer payer, WalletOrder order, CancellationToken cancellation)
     {
@@ -65,7 +65,7 @@ internal sealed class Funds(AvailableFacts available, PrivateKey key, WalletOrde
     /// <param name="refusal">Why there is no transaction.</param>
     public List<FundsStep> Next(OrderPart part, bool hasPendingJoins, out FundsRefusal? refusal)
     {
-        var steps = Next(_purse, part, Oldest, out refusal);
+        var steps = Next(_purse, part, Required, out refusal);
         if (steps is [{ Part: not null }]) return steps;
         if (!hasPendingJoins || available.Waiting == 0 || !JoinsInParallel || refusal is { IsTemporary: false }) return steps;
 
@@ -81,7 +81,7 @@ internal sealed class Funds(AvailableFacts available, PrivateKey key, WalletOrde
         refusal = null;
         for (var paid = 0; refusal is null && paid < parts.Count;)
         {
-            foreach (var step in Next(purse, parts[paid], steps.Count == 0 ? Oldest : null, out refusal))
+            foreach (var step in Next(purse, parts[paid], steps.Count == 0 ? Required : [], out refusal))
             {
                 steps.Add(step);
                 (paid, purse) = (step.Part is null ? paid : paid + 1, purse.After(step.Payment));
@@ -108,7 +108,7 @@ internal sealed class Funds(AvailableFacts available, PrivateKey key, WalletOrde
     public Payment PayUnmarked()
     {
         if (Check([new(default, 0, order.Payees)], order) is { } fault) throw new PaymentException(fault);
-        if (TryPay(_purse, order.Payees, mark: null, oldest: null, out var payment, out var reason)) return payment;
+        if (TryPay(_purse, order.Payees, mark: null, required: [], out var payment, out var reason)) return payment;
         throw new PaymentException(reason.Fault == PaymentFault.InsufficientFunds
             ? Insufficient(reason.Reason, order.Payees).Reason
             : "one transaction cannot pay this: it needs too many coins, or has too many payees");
@@ -162,19 +162,19 @@ internal sealed class Funds(AvailableFacts available, PrivateKey key, WalletOrde
     ];
 
     private bool TryPay(
-        Purse purse, IReadOnlyList<Payee> payees, Mark? mark, SpendableCoin? oldest, [NotNullWhen(true)] out Payment? payment,
-        [NotNullWhen(false)] out PaymentRefusal? refusal)
+        Purse purse, IReadOnlyList<Payee> payees, Mark? mark, IReadOnlyList<SpendableCoin> required,
+        [NotNullWhen(true)] out Payment? payment, [NotNullWhen(false)] out PaymentRefusal? refusal)
     {
-        var wanted = Payee.Order(payees, _fee, key.Address) with { Mark = mark, Spends = oldest is { } coin ? [coin] : [] };
+        var wanted = Payee.Order(payees, _fee, key.Address) with { Mark = mark, Spends = required };
         if (!order.PaysAll) return Payment.TryBuild(purse, wanted, out payment, out refusal);
         (payment, refusal) = (null, new(PaymentFault.InsufficientFunds, "not all coins can be spent now"));
         return available.Waiting == 0 && Payment.TryPayAll(purse, wanted, out payment, out refusal);
     }
 
-    private List<FundsStep> Next(Purse purse, OrderPart part, SpendableCoin? oldest, out FundsRefusal? refusal)
+    private List<FundsStep> Next(Purse purse, OrderPart part, IReadOnlyList<SpendableCoin> required, out FundsRefusal? refusal)
     {
         refusal = null;
-        if (TryPay(purse, part.Payees, part.Mark, oldest, out var payment, out var reason)) return [new(payment, part)];
+        if (TryPay(purse, part.Payees, part.Mark, required, out var payment, out var reason)) return [new(payment, part)];
         if (reason.Fault == PaymentFault.TooManyInputs)
         {
             if (JoinsInParallel && MayNeedUnlisted(purse) && SmallJoins(purse) is [_, ..] joins) return joins;

@@ -13,6 +13,9 @@ internal static partial class Marks
     /// <summary>The most characters of an id.</summary>
     public const int MaxIdLength = 200;
 
+    /// <summary>The start of the ids that records of succession have. No new order may use one.</summary>
+    public const string ReservedPrefix = "bloom:";
+
     /// <summary>The digest of a cancellation.</summary>
     public static readonly UInt128 Cancelled = UInt128.Zero;
 
@@ -38,19 +41,25 @@ internal static partial class Marks
         ? throw new PaymentException($"the id {id} has letters that are not UTF-8, so it cannot be told from others: nothing was sent")
         : Mark.ReadHalf(SHA256.HashData(Encoding.UTF8.GetBytes(FormattableString.Invariant($"bloom order {part} {id}"))));
 
-    /// <summary>Returns the id under which a key records the key that it succeeds, counted from 1.</summary>
-    public static string PredecessorId(int number) => FormattableString.Invariant($"bloom: predecessor {number}");
+    /// <summary>Returns the id of a refund, which its reference names; null for any other order.</summary>
+    public static string? IdOfRefund(WalletOrder order) =>
+        order.Payees is [{ Reference: { } reference }] && RefundReference().IsMatch(reference) ? reference : null;
 
-    /// <summary>Returns the id of a table, a link or a refund. A table that was sorted anew has the same id.</summary>
-    public static string DeriveId(WalletOrder order)
-    {
-        if (order.Payees is [{ Reference: { } reference }] && RefundReference().IsMatch(reference)) return reference;
-        var lines = LinesOf(order.Payees, order.PaysAll).Order(Comparer<byte[]>.Create((a, b) => a.AsSpan().SequenceCompareTo(b)));
-        return $"order-{Convert.ToHexStringLower(Hash(lines), 0, Mark.HalfLength)}";
-    }
+    /// <summary>Returns the id of a refund, or else one from the payees in any sequence. That one cannot tell a repeat from a new order.</summary>
+    public static string DeriveId(WalletOrder order) =>
+        IdOfRefund(order) ?? $"order-{Convert.ToHexStringLower(HashOf(Sort(order.Payees), order.PaysAll), 0, Mark.HalfLength)}";
+
+    /// <summary>Sorts payees by the bytes of their lines.</summary>
+    public static IEnumerable<Payee> Sort(IEnumerable<Payee> payees) =>
+        payees.OrderBy(payee => LineOf(payee, paysAll: false), Comparer<byte[]>.Create((a, b) => a.AsSpan().SequenceCompareTo(b)));
 
     /// <summary>Identifies payments, so that a table may be saved again in another format.</summary>
-    public static byte[] HashOf(IEnumerable<Payee> payees, bool paysAll) => Hash(LinesOf(payees, paysAll));
+    public static byte[] HashOf(IEnumerable<Payee> payees, bool paysAll)
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        foreach (var payee in payees) hash.AppendData(LineOf(payee, paysAll));
+        return hash.GetHashAndReset();
+    }
 
     /// <summary>Returns the number of parts that a digest names; 0 for a cancellation.</summary>
     public static int CountParts(UInt128 digest) => (int)(digest & ushort.MaxValue);
@@ -77,15 +86,8 @@ internal static partial class Marks
         return [.. parts.Select((part, number) => new OrderPart(new Mark(NameOf(id, number), digest), part.First, part.Payees))];
     }
 
-    private static IEnumerable<byte[]> LinesOf(IEnumerable<Payee> payees, bool paysAll) => payees.Select(payee => Encoding.UTF8.GetBytes(
-        $"{payee.Address} {(paysAll ? "all" : payee.Amount.ToString(CultureInfo.InvariantCulture))} {payee.Reference}\n"));
-
-    private static byte[] Hash(IEnumerable<byte[]> lines)
-    {
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        foreach (var line in lines) hash.AppendData(line);
-        return hash.GetHashAndReset();
-    }
+    private static byte[] LineOf(Payee payee, bool paysAll) => Encoding.UTF8.GetBytes(
+        $"{payee.Address} {(paysAll ? "all" : payee.Amount.ToString(CultureInfo.InvariantCulture))} {payee.Reference}\n");
 
     [GeneratedRegex(@"\ARefund [0-9a-f]{12}:[0-9]+\z", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex RefundReference();

@@ -1,3 +1,5 @@
+using BloomCoin.Chain;
+
 namespace BloomCoin.Wallet.Paying;
 
 /// <summary>The one loop in which a call of a wallet repeats requests. Nothing below it repeats or pauses.</summary>
@@ -7,7 +9,7 @@ namespace BloomCoin.Wallet.Paying;
 /// </remarks>
 /// <param name="node">Explains a long wait.</param>
 /// <param name="time">The clock.</param>
-/// <param name="random">Varies the pauses and the rounds.</param>
+/// <param name="random">Varies the pauses.</param>
 /// <param name="write">Receives the reasons for a wait.</param>
 internal sealed class Rounds(IWalletNode node, TimeProvider time, Random random, Action<string>? write)
 {
@@ -20,17 +22,21 @@ internal sealed class Rounds(IWalletNode node, TimeProvider time, Random random,
     /// <summary>The first and the longest pause for an overloaded node that names none.</summary>
     private static readonly TimeSpan FirstRelief = TimeSpan.FromMilliseconds(250), LongestRelief = TimeSpan.FromSeconds(5);
 
-    /// <summary>How many failures, or answers of a node that is behind, may come from one node of a balancer.</summary>
-    private const int OneNode = 3;
+    /// <summary>How often a request is made in a row: until a current node answers, and to reach every node behind a balancer.</summary>
+    private const int FewNodes = 3, AllNodes = 8;
 
-    /// <summary>How many failures in a row end a call that has nothing at stake.</summary>
+    /// <summary>Of this many rounds without progress, the last one asks all nodes.</summary>
+    private const int Cycle = 4;
+
+    /// <summary>How many failed rounds in a row end a call that has nothing at stake.</summary>
     private const int Outage = 10;
 
-    private const int MostLookUps = 6;
-
     private readonly long _begun = time.GetTimestamp();
+    private long _answered;
     private string? _note, _trouble;
-    private int _doubts;
+
+    /// <summary>The number of rounds since the last progress.</summary>
+    private int _stalls;
 
     /// <summary>The time after which the loop ends.</summary>
     public TimeSpan Limit { get; init; } = TimeSpan.MaxValue;
@@ -38,41 +44,46 @@ internal sealed class Rounds(IWalletNode node, TimeProvider time, Random random,
     /// <summary>Whether the call outlasts an outage, as it does once a transaction may have arrived.</summary>
     public bool IsPatient { get; set; }
 
-    /// <summary>
-    /// Whether the last round has met a node that fails. The next one goes on where that one ended, because every round that begins anew
-    /// may reach that node again.
-    /// </summary>
-    public bool IsResuming { get; private set; }
+    /// <summary>Whether this round asks all nodes, because one that is cut off may not know it yet.</summary>
+    public bool AsksAll => _stalls % Cycle == Cycle - 1;
 
     public TimeSpan Elapsed => time.GetElapsedTime(_begun);
+
+    private bool HasTime => time.GetElapsedTime(_answered) < Patience && Elapsed < Limit;
+
+    /// <summary>Lets the next requests go to one node again.</summary>
+    public void NoteProgress() => _stalls = 0;
+
+    /// <summary>Lets the next requests go to all nodes.</summary>
+    public void AskAll() => _stalls = Cycle - 1;
 
     /// <summary>Repeats a round until it is done. Returns false if the limit came first.</summary>
     /// <exception cref="NodeException">The last failure, if asking again does not help.</exception>
     public async Task<bool> Repeat(Func<Task<Outcome>> round, CancellationToken cancellation)
     {
-        var (answered, failures) = (time.GetTimestamp(), 0);
+        (_answered, var failures) = (time.GetTimestamp(), 0);
         while (true)
         {
             cancellation.ThrowIfCancellationRequested();
-            TimeSpan pause;
+            var (begun, pause) = (time.GetTimestamp(), TimeSpan.Zero);
             try
             {
                 var outcome = await round();
-                IsResuming = false;
                 if (outcome == Outcome.Done) return true;
-                (answered, failures) = (time.GetTimestamp(), 0);
-                pause = outcome is Outcome.Advanced ? TimeSpan.Zero : Vary(UsualPause());
-                if (outcome is Outcome.Waiting && Elapsed >= LongestPause) await ExplainWait(cancellation);
+                (_answered, failures) = (time.GetTimestamp(), 0);
+                if (outcome != Outcome.Advanced) _stalls++;
+                if (outcome == Outcome.ToldFinal && _stalls > 1) pause = ShortestPause - time.GetElapsedTime(begun);
+                if (outcome == Outcome.Waiting) pause = Vary(UsualPause()) - time.GetElapsedTime(begun);
+                if (outcome == Outcome.Waiting && Elapsed >= LongestPause) await ExplainWait(cancellation);
             }
-            catch (NodeException failure) when (MayPass(failure, ++failures, time.GetElapsedTime(answered)))
+            catch (NodeException failure) when (MayPass(failure, ++failures))
             {
                 Note($"{failure.Message}; trying again");
-                pause = PauseAfter(failure, failures);
-                IsResuming = failure.Outcome is null && failures % (OneNode + 1) != 0;
+                (pause, _stalls) = (PauseAfter(failure, failures), _stalls + 1);
             }
 
             if (Elapsed >= Limit) return false;
-            await Task.Delay(pause, time, cancellation);
+            if (pause > TimeSpan.Zero) await Task.Delay(pause, time, cancellation);
         }
     }
 
@@ -88,21 +99,48 @@ internal sealed class Rounds(IWalletNode node, TimeProvider time, Random random,
         return isAnswered ? answer : throw new NodeException(_note!);
     }
 
-    /// <summary>
-    /// Returns how often to look a transaction up in this round: once, and after a second up to six times. A balancer that rotates strictly
-    /// could otherwise give every look-up, or every submission, to a node that is cut off.
-    /// </summary>
-    public int DrawLookUps()
+    /// <summary>Makes a request several times in a row, so that a balancer gives it to several nodes. Returns at least one answer.</summary>
+    /// <remarks>
+    /// The first answer of a current node is enough, unless the round <see cref="AsksAll"/>. An answer that says it is behind counts only
+    /// if no current node answers.
+    /// </remarks>
+    /// <param name="ask">Makes the request once.</param>
+    /// <param name="settles">Returns whether an answer is true whichever node has given it.</param>
+    public async Task<List<NodeAnswer<T>>> AskEach<T>(Func<Task<NodeAnswer<T>>> ask, Func<T, bool> settles)
     {
-        var count = 1;
-        while (!IsResuming && Elapsed >= LongestPause && count < MostLookUps && random.Next(2) == 0) count++;
-        return count;
+        var answers = new List<NodeAnswer<T>>();
+        for (var (tries, most) = (1, AsksAll ? AllNodes : FewNodes); tries <= most; tries++)
+        {
+            try
+            {
+                var answer = await ask();
+                if (settles(answer.Value) || (answer.WhyBehind is null && !AsksAll)) return [answer];
+                answers.Add(answer);
+            }
+            catch (NodeException failure) when (failure is { Outcome: null, IsLasting: false, IsCrowded: false }
+                && (answers.Count > 0 || (tries < most && (tries == 1 || HasTime))))
+            {
+                Note($"{failure.Message}; trying again");
+            }
+        }
+
+        return answers.FindAll(answer => answer.WhyBehind is null) is [_, ..] current ? current : answers;
     }
 
-    /// <summary>Fails the round for the first answers of a node that is behind, so that a balancer can choose another node.</summary>
-    public void Doubt(string? whyBehind)
+    /// <summary>Makes a request until a node answers it, but only a few times in a row.</summary>
+    public async Task<T> AskAny<T>(Func<Task<T>> ask) => (await AskEach(async () => new NodeAnswer<T>(await ask()), _ => true))[0].Value;
+
+    /// <summary>Lets the node end the pause when a transaction is final. The answer decides nothing: the next round asks again.</summary>
+    public async Task<Outcome> AwaitFinal(Hash256 txid, CancellationToken cancellation)
     {
-        if (whyBehind is not null && _doubts++ < OneNode) throw new NodeException(whyBehind);
+        try
+        {
+            return await node.WaitUntilFinal(txid, LongestPause, cancellation) ? Outcome.ToldFinal : Outcome.Waiting;
+        }
+        catch (NodeException)
+        {
+            return Outcome.Waiting;   // a proxy may fail only this request
+        }
     }
 
     /// <summary>Tells a person why the call does not go on: each reason once, until another one replaces it.</summary>
@@ -113,7 +151,7 @@ internal sealed class Rounds(IWalletNode node, TimeProvider time, Random random,
     }
 
     /// <summary>Asks the node for its health, and writes the reasons if they have changed.</summary>
-    public async Task ExplainWait(CancellationToken cancellation)
+    private async Task ExplainWait(CancellationToken cancellation)
     {
         if (write is null) return;
         string? reason;
@@ -132,15 +170,13 @@ internal sealed class Rounds(IWalletNode node, TimeProvider time, Random random,
         _trouble = trouble;
     }
 
-    private bool MayPass(NodeException failure, int failures, TimeSpan silence) =>
-        !failure.IsLasting && !(failure.RetryAfter > Patience)
-        && (failures < OneNode || (silence < Patience && Elapsed < Limit))
+    private bool MayPass(NodeException failure, int failures) =>
+        !failure.IsLasting && !(failure.RetryAfter > Patience) && (HasTime || (failures == 1 && failure.Outcome is not null))
         && (IsPatient || failures < Outage || failure.IsLag || failure is { IsOverload: true, IsPremature: false });
 
     private TimeSpan PauseAfter(NodeException failure, int failures)
     {
-        var isCrowded = failure.IsOverRate || failure.IsBusy || failure is { IsOverload: true, ProxyStatus: not null };
-        if (!isCrowded && failures <= OneNode && failure is { Outcome: null, IsLag: false }) return TimeSpan.Zero;
+        if (failures < FewNodes && failure is { Outcome: null, IsLag: false, IsCrowded: false }) return TimeSpan.Zero;
         if (!failure.IsOverload || failure.IsPremature) return Vary(UsualPause());
         return failure.RetryAfter
             ?? Vary(TimeSpan.FromSeconds(Math.Min(LongestRelief.TotalSeconds, FirstRelief.TotalSeconds * Math.Pow(2, failures - 1))));
@@ -155,11 +191,14 @@ internal sealed class Rounds(IWalletNode node, TimeProvider time, Random random,
 /// <summary>How a round has ended that has not failed.</summary>
 internal enum Outcome
 {
-    Done,
-
-    /// <summary>The round has made progress, or has waited at the node, so the next one follows at once.</summary>
-    Advanced,
-
     /// <summary>The order waits for a block, or for a node that is a moment behind.</summary>
     Waiting,
+
+    /// <summary>A node has ended the wait for a transaction. The next round sees whether it is final.</summary>
+    ToldFinal,
+
+    /// <summary>The round has made progress, so the next one follows at once.</summary>
+    Advanced,
+
+    Done,
 }

@@ -7,9 +7,6 @@ namespace BloomCoin.Wallet.Paying;
 /// <remarks>A second transaction for a part is harmless, so the sender may sign anew after any refusal (spec/payments 4).</remarks>
 internal sealed class Sender(Payer payer, WalletOrder order, Rounds rounds, CancellationToken cancellation)
 {
-    /// <summary>How many lists must lack the money before the order is refused. Behind a balancer, they come from several nodes.</summary>
-    public const int Lists = 8;
-
     /// <summary>The most payees of a part that first tries a few coins.</summary>
     private const int FewPayees = 100;
 
@@ -24,81 +21,123 @@ internal sealed class Sender(Payer payer, WalletOrder order, Rounds rounds, Canc
     /// <summary>The transaction that each part submits again until a node refuses it.</summary>
     private readonly Dictionary<UInt128, Sent> _current = [];
 
-    private int _lacks, _coinsToJoin;
+    private int _coinsToJoin;
 
     public SentJoins Joins { get; } = new(payer.Node);
 
     /// <summary>Why a part has last had to wait for its transaction.</summary>
     public string Obstacle { get; private set; } = "other payments of the key keep taking its coins";
 
-    /// <summary>Whether the last list lacked the money. The next round then only compares another list.</summary>
-    public bool IsComparing => _lacks is > 0 and < Lists;
-
     /// <summary>A transaction of this call that may still become final; null if there is none.</summary>
     public Hash256? Undecided => _sent.Values.LastOrDefault(sent => sent.IsOpen)?.Signed.Id;
 
-    /// <summary>Returns a transaction that this call has signed, and its fee; null for any other.</summary>
-    public (Transaction Signed, ulong Fee)? Find(Hash256 txid) => _sent.TryGetValue(txid, out var sent) ? (sent.Signed, sent.Fee) : null;
+    /// <summary>Returns the fee of a transaction that this call has signed; null for any other.</summary>
+    public ulong? FindFee(Hash256 txid) => _sent.GetValueOrDefault(txid)?.Fee;
 
-    /// <summary>Submits a transaction for the first of some parts. Returns its claim, or else how the round ends.</summary>
+    /// <summary>Submits a transaction for the first of some parts. Returns the part's claim, or else how the round ends.</summary>
     /// <param name="parts">The parts for which the money must suffice. Who has too little for everybody pays nobody.</param>
-    /// <param name="keys">The value of <see cref="Claims.Keys"/> with which the part was looked up.</param>
+    /// <param name="follows">The transaction of an earlier part that is not final, whose change the part must spend.</param>
     /// <exception cref="PaymentException">The part cannot be paid.</exception>
-    public async Task<(Claim? Claim, Outcome Otherwise)> Send(IReadOnlyList<OrderPart> parts, int keys)
+    public async Task<(Claim? Claim, Outcome Otherwise)> Send(IReadOnlyList<OrderPart> parts, Hash256? follows)
     {
         var name = parts[0].Mark.Name;
-        if (_current.TryGetValue(name, out var earlier)) return (await Submit(earlier), default);
-        if (await Joins.IsBacklogFull(cancellation)) return (null, Wait(JoinsPending));
-        var isJoining = await Joins.IsAnyPending(cancellation);
-        var choice = await payer.Coins.Take(name, list => Choose(list, parts, keys, isJoining), cancellation);
-        if (choice is not Choice.Lack) _lacks = 0;
-        return choice switch
+        if (_current.TryGetValue(name, out var earlier)
+            && (follows is null || earlier.Signed.Inputs.Any(input => input.Spends.TxId == follows)))
+            return (await Submit(earlier), Outcome.Waiting);
+        if (await rounds.AskAny(() => Joins.IsBacklogFull(cancellation))) return (null, Wait(JoinsPending));
+        var isJoining = await rounds.AskAny(() => Joins.IsAnyPending(cancellation));
+        switch (await payer.Coins.Take(name, list => Choose(list, parts, follows, isJoining), rounds, cancellation))
         {
-            Choice.Spend spend => (await Spend(name, spend), Outcome.Advanced),
-            Choice.Claimed(var claim) => (claim, default),
-            Choice.Lack(_, { WhyBehind: { } reason }) => throw new NodeException(reason),
-            Choice.Lack(_, { IsBehind: true }) => (null, Outcome.Waiting),
-            Choice.Lack(var reason, _) => ++_lacks < Lists ? (null, Outcome.Advanced) : (await Refuse(name, reason), default),
-            _ => (null, Wait(((Choice.Wait)choice).Reason)),
-        };
+            case Choice.Spend spend:
+                return (await Spend(name, spend), Outcome.Advanced);
+            case Choice.Claimed(var claim):
+                return (claim, Outcome.Waiting);
+            case Choice.Wait(var reason):
+                return (null, Wait(reason));
+            case Choice.Lack(_, { WhyBehind: { } reason }):
+                throw new NodeException(reason);
+            case Choice.Lack(_, { IsBehind: true }):
+                return (null, Outcome.Waiting);
+            case Choice.Lack(var reason, _) when rounds.AsksAll:
+                return (await Refuse(name, reason), Outcome.Waiting);
+            default:
+                rounds.AskAll();   // another node may have the money
+                return (null, Outcome.Advanced);
+        }
     }
 
-    /// <summary>Takes note of a claim. A final one closes the part's transactions, and frees the coins of those that have lost.</summary>
-    public void Note(UInt128 name, Claim claim)
+    /// <summary>Submits a transaction beside a pending claim. Returns its claim; null if the mempool keeps the other one.</summary>
+    /// <remarks>It spends the same coins, so it is valid wherever the other one is, and needs no free coin unless the fee does.</remarks>
+    /// <param name="part">What the transaction pays.</param>
+    /// <param name="pending">The claim, with its transaction and its fee.</param>
+    /// <param name="fee">The new fee.</param>
+    public async Task<Claim?> Replace(OrderPart part, Claim pending, PaymentFee fee)
     {
-        _lacks = 0;
-        foreach (var sent in _sent.Values.Where(sent => claim.IsFinal && sent.Mark.Name == name))
+        var (name, inputs) = (part.Mark.Name, pending.Transaction!.Inputs);
+        try
+        {
+            if (_current.TryGetValue(name, out var earlier) && earlier.Signed.Inputs[0].Spends == inputs[0].Spends)
+                return await Submit(earlier);
+            return await payer.Coins.Take(name, ChooseBeside, rounds, cancellation) is Choice.Spend spend ? await Spend(name, spend) : null;
+        }
+        catch (NodeException refusal) when (refusal.Outcome is not null)
+        {
+            return null;
+        }
+
+        Task<Choice> ChooseBeside(CoinList list)
+        {
+            // Only the sum of the coins is known, and only the sum matters.
+            var sum = ulong.CreateSaturating(pending.Transaction.Outputs.Aggregate((UInt128)pending.Fee!, (all, one) => all + one.Amount));
+            var confirmed = list.Without(coin => coin.IsPending || payer.Coins.IsTaken(coin.Output, name));
+            var funds = new Funds(confirmed, payer.Key, order with { Fee = fee }, blockTime: null)
+            {
+                Required = [.. inputs.Select((input, at) => new SpendableCoin(input.Spends, at == 0 ? sum : 0))],
+            };
+            return Task.FromResult<Choice>(list.Claims[name] is { Block: null }
+                && funds.Next(part, hasPendingJoins: false, out _) is [{ Part: not null } step]
+                ? Versioned([step], funds)
+                : new Choice.Claimed(pending));
+        }
+    }
+
+    /// <summary>Takes note of a final claim. It closes the part's transactions, and frees the coins of those that have lost.</summary>
+    public void Close(UInt128 name, Claim claim)
+    {
+        foreach (var sent in _sent.Values.Where(sent => sent.IsOpen && sent.Mark.Name == name))
         {
             sent.IsOpen = false;
             if (sent.Signed.Id != claim.Txid) payer.Coins.Release(sent.Signed);
         }
     }
 
-    private async Task<Choice> Choose(CoinList list, IReadOnlyList<OrderPart> parts, int keys, bool isJoining)
+    private async Task<Choice> Choose(CoinList list, IReadOnlyList<OrderPart> parts, Hash256? follows, bool isJoining)
     {
         var name = parts[0].Mark.Name;
-        if (list.Name == name && list.Claim is { } claim) return new Choice.Claimed(claim);
-        if (payer.Claims.Keys != keys) throw NodeException.Lag("another call has just found an earlier key");
-        rounds.Doubt(list.WhyBehind);
-        if (list.IsBehind && _sent.Count > 0 && TriesAnotherNode()) throw NodeException.Lag("the node is behind another one");
-        if (list.HasRule && !order.PaysAll && parts is [{ Payees.Count: <= FewPayees }] && TryFewCoins(list, parts, IsTaken) is { } few)
+        if (list.Claims[name] is { } claim) return new Choice.Claimed(claim);
+        if (list.IsBehind && _sent.Count > 0 && !rounds.AsksAll) return new Choice.Wait(NodeIsBehind);
+        var link = follows is { } txid && list.HasRule ? list.FindChange(txid, IsTaken) : null;
+        if (follows is not null && link is null) return new Choice.Wait("a part of the order needs the one before it to be final");
+        if (list.HasRule && link is null && !order.PaysAll && parts is [{ Payees.Count: <= FewPayees }]
+            && TryFewCoins(list, parts, IsTaken) is { } few)
             return few;
 
-        var free = list.Without(IsTaken);
-        var funds = await Funds.Of(free, payer, order, cancellation);
+        var free = list.Without(coin => IsTaken(coin.Output));
+        var funds = await rounds.AskAny(() => Funds.Of(free, payer, order, cancellation));
+        if (link is { } change) funds.Required = [change];
         FundsRefusal? refusal = null;
         var plan = isJoining ? [] : funds.Plan(parts, out refusal);
         var steps = refusal is null ? funds.Next(parts[0], isJoining, out refusal) : [];
         if (free.Outputs.Count < list.Facts.Outputs.Count && (order.PaysAll || refusal is not null))
         {
             // The node lists coins that other calls have spent, so it lacks their change.
-            (await Funds.Of(list.Facts, payer, order, cancellation)).Plan(parts, out refusal);
+            (await rounds.AskAny(() => Funds.Of(list.Facts, payer, order, cancellation))).Plan(parts, out refusal);
             if (refusal is not { IsTemporary: false }) return new Choice.Wait(NodeIsBehind);
         }
 
         if (refusal is { IsTemporary: false }) return new Choice.Lack(refusal.Reason, list);
         if (refusal is not null) return new Choice.Wait(isJoining ? JoinsPending : "too many unconfirmed payments in a row");
-        if (list.Facts.MustWait == true || (funds.Oldest is { } oldest && IsTaken(oldest.Output)))
+        if (list.Facts.MustWait == true || funds.Required.Any(coin => IsTaken(coin.Output)))
             return new Choice.Wait("until the network adopts claims, a key pays one order for each final block");
 
         if (_coinsToJoin == 0) _coinsToJoin = plan.Sum(step => step.Part is null ? step.Payment.Transaction.Inputs.Count : 0);
@@ -136,7 +175,8 @@ internal sealed class Sender(Payer payer, WalletOrder order, Rounds rounds, Canc
         var isSubmitted = false;
         try
         {
-            if (await choice.Funds.CheckFee(choice.Steps[0], payer.Node, cancellation) is { } cheap) return await Refuse(name, cheap);
+            if (await rounds.AskAny(() => choice.Funds.CheckFee(choice.Steps[0], payer.Node, cancellation)) is { } cheap)
+                return await Refuse(name, cheap);
             if (await FindMissingRight() is { } forbidden) return await Refuse(name, forbidden.Message, forbidden);
             var signed = choice.Steps.ConvertAll(step => payer.Key.Sign(step.Payment.Transaction));
             isSubmitted = true;
@@ -162,8 +202,9 @@ internal sealed class Sender(Payer payer, WalletOrder order, Rounds rounds, Canc
     {
         try
         {
-            await payer.Node.Submit(signed, cancellation);
+            await rounds.AskAny(() => payer.Node.Submit(signed, cancellation));
             Joins.Add(join);
+            rounds.NoteProgress();
         }
         catch (NodeException failure)
         {
@@ -175,16 +216,10 @@ internal sealed class Sender(Payer payer, WalletOrder order, Rounds rounds, Canc
 
     private async Task<Claim> Submit(Sent sent)
     {
-        (sent.IsOpen, rounds.IsPatient) = (true, true);
+        (sent.IsOpen, rounds.IsPatient, var isNew) = (true, true, !sent.MayBeHeld);
         payer.Coins.Take(sent.Signed, sent.Mark.Name);
-        try
-        {
-            var answer = await payer.Node.Submit(sent.Signed, cancellation);
-            sent.MayBeHeld = true;
-            rounds.Doubt(answer.WhyBehind);
-            return new Claim(sent.Signed.Id, sent.Mark.Digest, Block: null);
-        }
-        catch (NodeException refusal) when (refusal.Outcome is not null)
+        var answers = await rounds.AskEach(() => Offer(sent), refusal => refusal?.IsForGood == true);
+        if (answers.FindLast(answer => answer.Value is not null).Value is { } refusal)
         {
             // A proxy may have repeated the request at another node, so most refusals leave the transaction open.
             if (!KeepsAfter(refusal, sent)) _current.Remove(sent.Mark.Name);
@@ -192,7 +227,25 @@ internal sealed class Sender(Payer payer, WalletOrder order, Rounds rounds, Canc
             if (!sent.IsOpen || !(sent.MayBeHeld || _current.ContainsValue(sent))) payer.Coins.Release(sent.Signed);
             if (refusal.Rival is { } rival) payer.Coins.IsBehind(rival.Height);
             if (refusal.IsInvalidEverywhere && FindOpen(sent.Mark.Name) is null) throw new PaymentException(refusal.Message, refusal);
-            throw;
+            if (answers.TrueForAll(answer => answer.Value is not null)) throw refusal;
+        }
+
+        if (isNew) rounds.NoteProgress();
+        return new Claim(payer.Key.Address, sent.Signed.Id, sent.Mark.Digest, Block: null) { Fee = sent.Fee, Transaction = sent.Signed };
+    }
+
+    /// <summary>Submits a transaction to one node, and returns its refusal; null if the node has it.</summary>
+    private async Task<NodeAnswer<NodeException?>> Offer(Sent sent)
+    {
+        try
+        {
+            var answer = await payer.Node.Submit(sent.Signed, cancellation);
+            sent.MayBeHeld = true;
+            return new(null, answer.WhyBehind);
+        }
+        catch (NodeException refusal) when (refusal.Outcome is not null)
+        {
+            return new(refusal, refusal.WhyBehind);
         }
         catch (NodeException failure) when (!failure.IsOverRate && !failure.IsBusy)
         {
@@ -205,14 +258,11 @@ internal sealed class Sender(Payer payer, WalletOrder order, Rounds rounds, Canc
     /// <remarks>A second transaction is safe, but the payments that spend the change of the loser are lost with it.</remarks>
     private bool KeepsAfter(NodeException refusal, Sent sent) =>
         refusal is { Outcome: NodeException.Invalid or NodeException.NotRelayed, Rival: null, IsForGood: false }
-        && ((sent.MayBeHeld && rounds.Elapsed - (sent.RefusedAt ??= rounds.Elapsed) < UsualLag) || TriesAnotherNode());
+        && ((sent.MayBeHeld && rounds.Elapsed - (sent.RefusedAt ??= rounds.Elapsed) < UsualLag) || !rounds.AsksAll);
 
     /// <summary>Refuses a part, unless a transaction of this call may still pay it. That one is submitted again, and decides.</summary>
     private async Task<Claim> Refuse(UInt128 name, string reason, NodeException? cause = null) =>
         FindOpen(name) is { } open ? await Submit(open) : throw new PaymentException(reason, cause!);
-
-    /// <summary>Returns true three times of four. Behind a balancer, the coins and the submission must both meet a current node.</summary>
-    private bool TriesAnotherNode() => payer.Random.Next(4) > 0;
 
     private Sent? FindOpen(UInt128 name) => _sent.Values.LastOrDefault(sent => sent.IsOpen && sent.Mark.Name == name);
 

@@ -88,7 +88,7 @@ public sealed class PayCommandTests : IDisposable
         _node.Own(_key.Address, 5 * Bloom);
         await File.WriteAllTextAsync(_app.PathOf("payees.csv"), $"{TestBlocks.Bob},1.5\n");
         var late = _app.Time.GetUtcNow().AddMinutes(3);
-        var paying = isTable ? _app.Run("pay", KeyPath, "--file", _app.PathOf("payees.csv"), "--yes") : Start("1.5");
+        var paying = isTable ? _app.Run("pay", KeyPath, "--file", _app.PathOf("payees.csv"), "--yes", "--id=a") : Start("1.5");
         await Advance(_app, () => paying.IsCompleted || _app.Time.GetUtcNow() > late);
         Assert.Equal((false, null), (paying.IsCompleted, _app.Fact("txid")));
         var sent = Assert.Single(_node.Waiting);

@@ -58,7 +58,7 @@ public sealed class PayOnceTests : IDisposable
     {
         await Pay("1", options);
         Mine();
-        Assert.Equal((0, 1), (await Pay("1", options), Payments));
+        Assert.Equal((options[0] == "--id" ? 0 : 5, 1), (await Pay("1", options), Payments));
         Assert.Matches("^paid before in block 10 at 20.*, and nothing more was paid; .* add --again 2$", _app.Fact("repeated"));
         for (var repeat = 0; repeat < 2; repeat++) await Pay("1", [.. options, "--again", "2"]);
         Assert.Equal(2, Payments);
@@ -78,7 +78,9 @@ public sealed class PayOnceTests : IDisposable
         Assert.Equal(("paid", $"{paid.Id}"), ((string?)facts["state"], (string?)facts["txids"]![0]));
 
         Assert.Equal((1, 1), (await Pay("2", "--id", "a"), Payments));
-        Assert.Contains("bloom: a has a payment with other payees or amounts in block 10", _app.Error, StringComparison.Ordinal);
+        Assert.Contains("bloom: a has a payment with other payees, amounts or sequence in block 10", _app.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("--again", _app.Error, StringComparison.Ordinal);
+        Assert.Equal(Bloom, (ulong?)facts["paid"]![0]!["amount"]);
     }
 
     [Fact]
@@ -86,6 +88,32 @@ public sealed class PayOnceTests : IDisposable
     {
         await Pay("1");
         Assert.Equal((4, 1), (await Pay("1", "--id", _app.Error.Split(' ')[^1].Trim()), Payments));
+    }
+
+    [Fact]
+    public async Task A_derived_id_is_shown_before_the_payment_and_its_repeat_ends_with_0_only_under_that_id()
+    {
+        var shown = "";
+        _node.JudgeTransaction = _ =>
+        {
+            shown = _app.Error;
+            return null;
+        };
+        Assert.Equal(0, await Pay("1", "--reference", "Rent"));
+        var id = shown.Split(' ')[^1].Trim();
+        Assert.Equal(5, await Pay("1", "--reference", "Rent"));
+        Mine();
+        Assert.Equal(5, await Pay("1", "--reference", "Rent"));
+        Assert.Contains($"--id {id}", _app.Error, StringComparison.Ordinal);
+        Assert.Equal((0, 1), (await Pay("1", "--reference", "Rent", "--id", id), Payments));
+    }
+
+    [Fact]
+    public async Task A_refund_is_no_guess()
+    {
+        await Pay("1", "--reference", "Refund 0123456789ab:1");
+        Mine();
+        Assert.Equal((0, 1), (await Pay("1", "--reference", "Refund 0123456789ab:1"), Payments));
     }
 
     [Theory, InlineData("my.key.journal"), InlineData("k.journal")]   // version 0.3.0 kept a journal beside the link
@@ -148,6 +176,9 @@ public sealed class PayOnceTests : IDisposable
         KeyFile.Create(_app.PathOf("payee.key"), payee);
         Assert.Equal(0, await _app.RunInTime("pay", KeyPath, _app.PathOf("payee.key"), "1", "--no-wait"));
         Assert.Equal(payee.Address, Assert.Single(_node.Waiting).Outputs[1].Address);
+
+        Assert.Equal((2, 1), (await _app.Run("pay", KeyPath, _app.PathOf("payee.key"), "all"), Payments));
+        Assert.Matches($"bloom rekey .* name {payee.Address} in place of", _app.Error);
 
         Assert.Equal(0, await _app.Run("pay", KeyPath, KeyPath, "1", "--reference", "INV-1", "--dry-run"));
         Assert.Contains("the key's own address, which tills and shops do not count", _app.Error, StringComparison.Ordinal);

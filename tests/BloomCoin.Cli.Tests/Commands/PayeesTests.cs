@@ -2,6 +2,7 @@ using BloomCoin.Chain;
 using BloomCoin.Cli.Tests.Fakes;
 using BloomCoin.Keys;
 using BloomCoin.Wallet.Journals;
+using BloomCoin.Wallet.Paying;
 
 namespace BloomCoin.Cli.Tests.Commands;
 
@@ -56,23 +57,40 @@ public sealed class PayeesTests : IDisposable
         _node.Add(TestBlocks.On(Chain[^1], 1, Assert.Single(_node.Waiting)).Bytes.ToArray());
         _node.Waiting.Clear();
         File.Copy(Table, _app.PathOf("payees (1).csv"));
-        Assert.Equal((0, 1), (await _app.RunInTime("pay", _app.PathOf("my.key"), "--file", _app.PathOf("payees (1).csv")), Payments));
+        Assert.Equal(0, await _app.RunInTime("pay", _app.PathOf("my.key"), "--file", _app.PathOf("payees (1).csv"), "--id=March"));
         Assert.Matches("paid before in block 10 at 20.*; to pay again on purpose, add --again 2", _app.Output);
         Assert.Equal((Sent, 2), (await Pay("--yes", "--again", "2"), Payments));
         Assert.False(File.Exists(Journal));
     }
 
-    [Theory, InlineData(false), InlineData(true)]
-    public async Task A_table_that_was_sorted_anew_or_that_has_changed_under_its_id_is_refused(bool hasId)
+    [Theory, InlineData("1.5", null, "all payees of this command; to pay again on purpose, add --again 2", 0)]
+    [InlineData("1.6", null, "bloom order .* March shows who is paid", 1), InlineData("1.5", "7", "--rest to pay only the others", Sent)]
+    public async Task A_table_that_was_sorted_anew_or_changed_is_refused_and_no_advice_pays_a_row_twice(
+        string amount, string? added, string advice, int codeOfRest)
     {
         _node.Own(_key.Address, 50 * Bloom);
-        string[] options = hasId ? ["--yes", "--id", "March"] : ["--yes"];
-        Assert.Equal(Sent, await Pay(options));
-        _node.Add(TestBlocks.On(Chain[^1], 1, Assert.Single(_node.Waiting)).Bytes.ToArray());
-        _node.Waiting.Clear();
-        Save(("2.5", ""), (hasId ? "1.6" : "1.5", "INV-42"));
-        Assert.Equal((1, 1), (await Pay(options), Payments));
-        Assert.Contains("has a payment with other payees or amounts", _app.Error, StringComparison.Ordinal);
+        Assert.Equal(Sent, await Pay("--yes"));
+        Mine();
+        Save([("2.5", ""), (amount, "INV-42"), .. added is null ? [] : ((string, string)[])[(added, "")]]);
+        Assert.Equal((1, 1), (await Pay("--yes"), Payments));
+        Assert.Matches($"other payees, amounts or sequence.*: 2 payees are paid; .*{advice}", _app.Error);
+        Assert.Equal(codeOfRest, await Pay("--yes", "--rest"));
+        Assert.Equal(added is null ? [] : [7 * Bloom], _node.Waiting.SelectMany(sent => sent.Outputs.SkipLast(1).Skip(1), (_, paid) => paid.Amount));
+    }
+
+    [Fact]
+    public async Task Without_a_name_a_table_is_never_begun_and_one_that_was_begun_is_finished_once()
+    {
+        _node.Own(_key.Address, 50 * Bloom);
+        Assert.Equal((2, 0), (await PayUnnamed("--yes"), Payments));
+        Assert.Contains("a table needs a name", _app.Error, StringComparison.Ordinal);
+
+        var derived = Marks.DeriveId(new(new Payee(TestBlocks.Bob, 150_000_000, "INV-42"), new Payee(TestBlocks.Bob, 250_000_000)));
+        Assert.Equal(Sent, await PayUnnamed("--yes", "--id", derived));
+        Assert.Equal((Sent, 2, 1), (await PayUnnamed("--yes"), await Pay("--yes"), Payments));
+        Mine();
+        Assert.Equal((5, 1), (await PayUnnamed("--yes"), Payments));
+        Assert.Equal((Sent, 2), (await Pay("--yes"), Payments));
     }
 
     [Theory, InlineData("y", Sent), InlineData("n", 1), InlineData("", 1)]
@@ -161,7 +179,7 @@ public sealed class PayeesTests : IDisposable
         _node.Own(_key.Address, 50 * Bloom);
         var damaged = (await File.ReadAllTextAsync(Testing.RepositoryFile.Path("tests", "vectors", "table-0.2.0.csv.paid")))[..^3] + "\n";
         await File.WriteAllTextAsync(Journal, damaged);
-        Assert.Equal((1, 0), (await Pay("--yes"), Payments));
+        Assert.Equal((1, 0), (await PayUnnamed("--yes"), Payments));
         Assert.Equal(damaged, await File.ReadAllTextAsync(Journal));
     }
 
@@ -173,7 +191,8 @@ public sealed class PayeesTests : IDisposable
         await File.WriteAllLinesAsync(Journal, [lines[0], $"payer {_key.Address}", $"network {TestBlocks.Genesis.Hash}", lines[3]]);
         File.Copy(Testing.RepositoryFile.Path("tests", "vectors", "table-0.2.0.csv"), Table, overwrite: true);
         _node.Own(_key.Address, 50 * Bloom);
-        Assert.Equal(Sent, await Pay());
+        Assert.Equal((2, 0), (await Pay("--yes"), Payments));
+        Assert.Equal(Sent, await PayUnnamed());
         Assert.Equal($"0 2 {Convert.ToHexStringLower(Assert.Single(_node.Submitted).Bytes.Span)}", lines[3]);
     }
 
@@ -205,6 +224,14 @@ public sealed class PayeesTests : IDisposable
     private void Save(params (string Amount, string Reference)[] payees) => File.WriteAllText(
         Table, "address,amount,reference\n" + string.Concat(payees.Select(payee => $"{TestBlocks.Bob},{payee.Amount},{payee.Reference}\n")));
 
-    private Task<int> Pay(params string[] options) =>
+    private void Mine()
+    {
+        _node.Add(TestBlocks.On(Chain[^1], 1, Assert.Single(_node.Waiting)).Bytes.ToArray());
+        _node.Waiting.Clear();
+    }
+
+    private Task<int> Pay(params string[] options) => PayUnnamed(["--id=March", .. options]);
+
+    private Task<int> PayUnnamed(params string[] options) =>
         _app.RunInTime(["pay", _app.PathOf("my.key"), "--file", Table, "--no-wait", .. options]);
 }

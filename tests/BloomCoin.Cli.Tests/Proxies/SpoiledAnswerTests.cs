@@ -27,7 +27,7 @@ public sealed partial class SpoiledAnswerTests(ProxiedNode node) : IClassFixture
         "peers", $"peer {ProxiedNode.Peer}", $"connect {ProxiedNode.Peer}", $"disconnect {ProxiedNode.Peer}", "scores", "bans",
         "ban 203.0.113.7", $"unban {ProxiedNode.Banned}", "balance BOB --unspent", "history BOB", "history BOB --csv",
         "history BOB --statement --from 2025-01-01T01:02:00+01:00", "request BOB 1", "receipt TXID", "send SIGNED",
-        "send SIGNED PENDING --json", "pay KEY BOB 1", "pay KEY BOB 1 --wait --id a --journal FILE", "pay KEY --file PAYEES --yes",
+        "send SIGNED PENDING --json", "pay KEY BOB 1", "pay KEY BOB 1 --wait --id a --journal FILE", "pay KEY --file PAYEES --yes --id a",
         "order KEY paid", "cancel KEY a",
         "import BLOCKS", "export FILE", "export TORN", "export TORN --overwrite", "backup FILE", "lost a:1 --yes", "resume --yes",
         "network show", "network export", "network proposals", "network propose --fee-rate 5 --yes", "network approve PROPOSAL --yes",

@@ -60,29 +60,23 @@ public sealed class PayingPagesTests(PayingPagesTests.VotingNode shared) : IClas
         }
     }
 
-    [Fact]
-    public async Task A_key_that_replaces_another_one_as_the_page_says_pays_none_of_its_ids_again_and_cancels_others()
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_recorded_predecessor_counts_up_to_the_move_of_its_coins(bool usesOrleans)
     {
         using PrivateKey old = PrivateKey.Generate(), next = PrivateKey.Generate();
-        KeyFile.Create(PathOf("old.key"), old);
-        KeyFile.Create(PathOf("new.key"), next);
-        await Run(0, "pay", shared.Network.KeyPath(0), PathOf("old.key"), "5");
-        await Run(0, "pay", PathOf("old.key"), $"{_other.Address}", "1", "--id", "a");
-        for (var repeat = 0; repeat < 2; repeat++) await Run(0, "pay", PathOf("old.key"), PathOf("new.key"), "all", "--id", "move");
-
-        await Run(0, "pay", PathOf("new.key"), $"{_other.Address}", "1", "--id", "a");
-        await Run(0, "order", PathOf("new.key"), "a");
-        await Run(1, "cancel", PathOf("new.key"), "a");
-        await Run(0, "cancel", PathOf("new.key"), "b");
-        await Run(1, "pay", PathOf("new.key"), $"{_other.Address}", "1", "--id", "b");
+        await using var client = await Bloom.Connect(shared.Node);
         using var api = new NodeApi(Url);
-        Assert.Equal(Coin, await BalanceOf(api, _other.Address));
+        using BloomWallet treasury = new(api, Treasury), earlier = new(api, old);
+        using var heir = usesOrleans ? client.Node.OpenWallet(next) : new BloomWallet(api, next);
+        await treasury.Pay($"{old.Address}", new WalletOrder(new Payee(old.Address, 5 * Coin), new Payee(next.Address, 5 * Coin)));
+        await OldRecord.Write(api, next, old.Address);
+        var payee = new Payee(_other.Address, Coin);
+        await earlier.Pay("before", payee);
+        await earlier.Pay("move", new Payee(next.Address, Coin));
+        await earlier.Cancel("after");
 
-        async Task Run(int expected, params string[] command)
-        {
-            var (code, lines) = await Bloom.Run(shared.Node, command);
-            Assert.True(code == expected, lines);
-        }
+        Assert.Equal((true, false), ((await heir.Pay("before", payee)).IsRepeated, (await heir.Pay("after", payee)).IsRepeated));
+        Assert.Equal(2 * Coin, await BalanceOf(api, _other.Address));
     }
 
     [Fact]

@@ -98,10 +98,19 @@ public sealed class PythonPayerTests(ShopNode shop) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_key_that_has_replaced_another_one_is_refused()
+    public async Task A_reserved_id_and_a_key_with_a_predecessor_are_refused()
     {
-        Assert.Equal(0, (await Pay("bloom: predecessor 1")).Code);
-        Assert.Contains("nothing was paid: this key has replaced another one", (await Pay("one")).Lines, StringComparison.Ordinal);
+        Assert.Equal((1, "nothing was paid: an id must not begin with bloom:"), await Pay("bloom: predecessor 1"));
+        using var api = new Wallet.NodeApi(Browser.At(shop.Node));
+        await OldRecord.Write(api, _key, _payee.Address);
+        Assert.Contains("nothing was paid: this key has succeeded another one", (await Pay("one")).Lines, StringComparison.Ordinal);
+    }
+
+    [Fact]   // the form NFC has two characters for U+09DC
+    public async Task An_id_that_was_paid_under_its_form_NFC_stays_paid()
+    {
+        Assert.Equal((0, 0), ((await Pay("\u09a1\u09bc")).Code, (await Pay("\u09dc")).Code));
+        Assert.Equal(1, await shop.BalanceOf(_payee.Address));
     }
 
     private Task<(int Code, string Lines)> Pay(string id) => Run([id, $"{_payee.Address}", $"{Coin}"]);

@@ -1,6 +1,8 @@
 using System.Net;
 using System.Net.Http.Json;
 using System.Runtime.Versioning;
+using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json;
 using BloomCoin.Abstractions;
 using BloomCoin.Keys;
@@ -178,6 +180,29 @@ public sealed class ServicePageTests(PostgreSqlServer server, BuiltService servi
             await AwaitEmptyOutbox(replica, own);
             await Eventually.True("all orders are booked", async () => orders.Equals(await Sql.Run(own, "SELECT count(*) FROM books")));
         }
+    }
+
+    [Fact]
+    public async Task An_order_in_the_journal_of_an_earlier_service_is_not_paid_again()
+    {
+        await using var scene = new PayingKey();
+        await scene.Start();
+        var own = await server.CreateDatabase();
+        await using var database = NpgsqlDataSource.Create(own);
+        using var api = new Wallet.NodeApi(new Uri($"http://{scene.Node.Ports.HttpEndpoint}/"));
+        using var key = KeyFile.Read(scene.KeyPath).Key!;
+        using var wallet = new Wallet.BloomWallet(api, key);
+        var signed = Convert.ToHexStringLower((await wallet.Sign(new(scene.Order(1)))).Transaction.Bytes.Span);
+        await scene.Succeed("send", signed);
+        var payees = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{scene.Account} 1 INV-1\n")));
+        var genesis = (await api.Get("network", Api.ApiJson.Default.NetworkFacts, default)).Genesis;
+        await new BloomCoin.Client.PostgreSqlJournal(database)
+            .TryAppend("INV-1", 0, $"payees {payees};payer {key.Address};network {genesis};0 1 {signed}", default);
+
+        await Sql.Run(own, $"{BuiltService.Tables} {Insert([scene.Order(1), scene.Order(2)])}");
+        await using var replica = StartAlone(scene, own);
+        await AwaitEmptyOutbox(replica, own);
+        await scene.AssertPaidOnce(orders: 2);
     }
 
     [Fact]   // a lock in the database keeps the first order from ending

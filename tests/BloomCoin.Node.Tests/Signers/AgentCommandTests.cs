@@ -65,7 +65,7 @@ public sealed class AgentCommandTests : IAsyncLifetime
         using var other = PrivateKey.Generate();
         await File.WriteAllTextAsync(table, $"address,amount\n{other.Address},2\n");
         _agent.MoveKey(_files.KeyPath(0));
-        foreach (var order in (string[][])[[$"{other.Address}", "1", "--id=order-1"], ["--file", table, "--yes"]])
+        foreach (var order in (string[][])[[$"{other.Address}", "1", "--id=order-1"], ["--file", table, "--yes", "--id=wages"]])
         {
             string[] pay = ["pay", _files.KeyPath(0), .. order, "--wait"];
             _agent.Lock();

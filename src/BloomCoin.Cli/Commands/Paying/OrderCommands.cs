@@ -3,6 +3,7 @@ using BloomCoin.Chain;
 using BloomCoin.Cli.Commands.Accounts;
 using BloomCoin.Cli.Http;
 using BloomCoin.Keys;
+using BloomCoin.Wallet.Paying;
 
 namespace BloomCoin.Cli.Commands.Paying;
 
@@ -10,13 +11,16 @@ namespace BloomCoin.Cli.Commands.Paying;
 public static class OrderCommands
 {
     private const string OrderDescription = """
-        Shows whether a key has paid an id, and pays nothing. The command ends with 0 if the id is paid, with 4 if its payment or
-        cancellation is not final or not complete, and otherwise with 1. An unknown id can still be paid; bloom cancel rules that out.
+        Shows whether a key has paid an id, and whom. The command pays nothing. It ends with 0 if all payees are paid, with 4 if the payment
+        or cancellation is not final or not complete, and otherwise with 1. An unknown id can still be paid; bloom cancel rules that out.
         """;
 
     private const string CancelDescription = """
-        Cancels an id, unless its payment becomes final first, and says which of the two has happened. The command ends with 0 if nobody
-        was paid, and with 1 if somebody was. A cancellation costs a fee, and the id can never be paid afterwards.
+        Cancels what an id has not paid yet, unless the payment becomes final first, and says who is paid. The command ends with 0 if
+        nobody was paid, and with 1 if somebody was. A cancellation costs a fee, and the id can never be paid afterwards.
+
+        A payment that the node holds will probably be made. Only after it has waited a minute can a cancellation replace it, for a little
+        more than twice its fee.
         """;
 
     public static Command CreateOrder(CommandContext context, NodeOption node)
@@ -43,7 +47,8 @@ public static class OrderCommands
     {
         var file = new Argument<string>("FILE") { Description = "The payer's key file." };
         var (id, journal, json) = (IdArgument(), new JournalOption(), new JsonOption());
-        var command = new Verb("cancel", CancelDescription, "bloom cancel my.key refund-42") { file, id, journal, json };
+        var rate = PayCommand.RateOption();
+        var command = new Verb("cancel", CancelDescription, "bloom cancel my.key refund-42") { file, id, rate, journal, json };
         command.SetAction(async (parsed, cancellation) =>
         {
             var (path, name) = (parsed.GetRequiredValue(file), parsed.GetRequiredValue(id));
@@ -52,10 +57,19 @@ public static class OrderCommands
             if (key is null) return context.End(ExitCode.Unusable, fault!);
             return await NodeCommand.Run(context, node, parsed, api => Explain(context, async () =>
             {
-                using var wallet = new BloomWallet(api, key, journal.Open(parsed, path));
-                var status = await wallet.Cancel(name, cancellation);
+                using var wallet = new BloomWallet(api, key, journal.Open(parsed, path))
+                {
+                    OnNote = line => context.Error.WriteLine($"bloom: {line}"),
+                };
+                var status = await wallet.Cancel(name, parsed.GetValue(rate) is { } units ? PaymentFee.PerByte(units) : null, cancellation);
                 Print(context, $"{name} is {OrderFacts.NameOf(status.State)}", name, status, parsed.GetValue(json));
-                return status.State == OrderState.Cancelled ? ExitCode.Done : ExitCode.Refused;
+                return status.State switch
+                {
+                    OrderState.Cancelled => ExitCode.Done,
+                    OrderState.PartlyPaid => context.End(
+                        ExitCode.Refused, $"{status.Summarise()}; to pay only the others, repeat its bloom pay with --rest"),
+                    _ => ExitCode.Refused,
+                };
             }), cancellation);
         });
         return command;
@@ -91,7 +105,7 @@ public static class OrderCommands
 
     private static void Print(CommandContext context, string? change, string id, OrderStatus status, bool asJson)
     {
-        var facts = new OrderFacts(id, OrderFacts.NameOf(status.State), [.. status.Transactions.Select(txid => $"{txid}")], status.Block);
+        var facts = OrderFacts.Of(id, status);
         if (asJson)
         {
             context.Report(change, facts, PayingJson.Default.OrderFacts);
@@ -104,6 +118,10 @@ public static class OrderCommands
             foreach (var txid in facts.Txids) sheet.Add("txid", txid);
             if (facts.Block is { } block) sheet.Add("block", $"{block.Height}");
             if (facts.Block?.Time is { } time) sheet.Add("time", time);
+            foreach (var payee in status.Paid) sheet.Add("paid", sheet.Describe(payee));
+            foreach (var payee in status.Pending) sheet.Add("pending", sheet.Describe(payee));
+            if (status.State != OrderState.Unknown) sheet.Add("payees", status.Summarise());
+            if (status.Paid.Count > 0) sheet.Add("amount", sheet.Coins(Funds.Sum(status.Paid)));
         });
     }
 }

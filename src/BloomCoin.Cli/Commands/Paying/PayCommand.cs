@@ -19,13 +19,12 @@ public sealed class PayCommand
         Ctrl+C ends the wait, not the payment.
 
         In a script, give each payment an --id, and repeat the command until it ends with 0: the network pays a key's id once. Without
-        --id, a table and a payment with a reference have an id that is derived from their payees, so they are paid once too. To pay the
-        same again on purpose, add --again 2, the next time --again 3.
+        --id, a payment with a reference has an id that is derived from its payee, so a repeat pays nothing, and ends with 5. To pay the
+        same again on purpose, add --again 2, the next time --again 3. To raise the fee of a waiting payment, repeat it with --fee-rate.
 
-        With --file, the command pays everybody in a table with the columns address, amount and reference, saved as CSV. It says what it
-        has read, and asks. Nobody is paid while a line has a fault, or while the table can be read in two ways.
-
-        With another key file as ADDRESS and the amount all, that key succeeds this one: it pays no id again that this key has paid.
+        With --file, the command pays everybody in a table with the columns address, amount and reference, saved as CSV. A table needs an
+        --id. The command says what it has read, and asks. Nobody is paid while a line has a fault, or while the table can be read in two
+        ways. If an id has paid only some rows and has ended, --rest pays the others.
         """;
 
     private const string Example = "bloom pay my.key 5914d7dd76d26e99bc263bc9fa339db314efd7b21db8913d218bbe78e393f4b4 1.5 --id refund-42";
@@ -52,7 +51,7 @@ public sealed class PayCommand
 
     private readonly Option<string?> _id = new("--id")
     {
-        Description = "A name for this payment, such as refund-42. The same id pays nothing more.",
+        Description = "A name for this payment, such as refund-42. The same id pays nothing more. Everybody can test a guess of it.",
         HelpName = "ID",
     };
 
@@ -73,11 +72,11 @@ public sealed class PayCommand
 
     private readonly ReferenceOption _reference = new();
     private readonly Option<string?> _table = new("--file") { Description = "Pay everybody in this table.", HelpName = "PAYEES" };
+    private readonly Option<bool> _rest = new("--rest") { Description = "Pay only the rows of the table that its id has not paid." };
     private readonly ColumnOptions _columns = new();
     private readonly Option<bool> _yes = new("--yes") { Description = "Do not ask before paying a table, or an absurd fee." };
     private readonly Option<ulong?> _fee = FeeOption("--fee", "UNITS", "The total fee in units.");
-    private readonly Option<ulong?> _rate = FeeOption(
-        "--fee-rate", "UNITS_PER_BYTE", "The fee in units per byte. [default: the network's, or 1]");
+    private readonly Option<ulong?> _rate = RateOption();
 
     private readonly Option<bool> _wait = new("--wait") { Description = "Wait until the payment is final, which is the default." };
 
@@ -98,7 +97,7 @@ public sealed class PayCommand
         var pay = new PayCommand();
         var command = new Verb("pay", Description, Example)
         {
-            pay._keyFile, pay._address, pay._amount, pay._reference, pay._id, pay._again, pay._journal, pay._table,
+            pay._keyFile, pay._address, pay._amount, pay._reference, pay._id, pay._again, pay._journal, pay._table, pay._rest,
             pay._columns.Address, pay._columns.Amount, pay._columns.Ignored, pay._yes, pay._fee, pay._rate, pay._dryRun, pay._wait,
             pay._noWait, pay._json,
         };
@@ -109,6 +108,9 @@ public sealed class PayCommand
         command.SetAction((parsed, cancellation) => pay.Run(context, node, parsed, cancellation));
         return command;
     }
+
+    internal static Option<ulong?> RateOption() =>
+        FeeOption("--fee-rate", "UNITS_PER_BYTE", "The fee in units per byte. [default: the network's, or 1]");
 
     private static Option<ulong?> FeeOption(string name, string help, string description) => new(name)
     {
@@ -147,6 +149,7 @@ public sealed class PayCommand
                 && (OrderCommands.CheckId(id) ?? OrderCommands.CheckId(id + count)) is { } wrong ? $"--id {wrong}"
             : !Has(_table) && !hasAddress ? "name an address and an amount, a payment link, or a table of payees with --file"
             : !Has(_table) && (Has(_columns.Address) || Has(_columns.Amount) || Has(_columns.Ignored)) ? "a column needs --file"
+            : Has(_rest) && !(Has(_table) && Has(_id)) ? "--rest needs --file and --id"
             : Has(_table) && (hasAddress || Has(_reference) || Has(_fee))
                 ? "--file cannot be combined with an address, --reference or --fee"
             : null;
@@ -159,24 +162,27 @@ public sealed class PayCommand
         var (table, order) = (parsed.GetValue(_table), (WalletOrder?)null);
         if (table is null && ReadOrder(parsed, out order) is { } contradiction) return context.End(ExitCode.Unusable, contradiction);
         if (parsed.GetValue(_again) is not null && parsed.GetValue(_id) is null && order?.Payees[0] is { Reference: null })
-            return context.End(ExitCode.Unusable, "--again needs --id, --file or a reference");
+            return context.End(ExitCode.Unusable, "--again needs --id or a reference");
 
         var path = parsed.GetRequiredValue(_keyFile);
         var (key, fault) = Open(context, path);
         if (key is null) return context.End(ExitCode.Unusable, fault!);
         using (key)
         {
-            var heir = parsed.GetResult(_address)?.Tokens is [{ Value: var payee }] && KeyAddressCommand.IsFile(payee) ? payee : null;
-            var isSucceeded = heir is not null && order!.PaysAll && order.Payees[0].Address != key.Address && !parsed.GetValue(_dryRun);
-            var (opened, unusable) = isSucceeded ? Open(context, heir!) : default;
-            using var successor = opened;
-            if (isSucceeded && successor is null) return context.End(ExitCode.Unusable, unusable!);
+            // The ids of a key do not follow its coins, so a program with the other file would pay them all again.
+            if (parsed.GetResult(_address)?.Tokens is [{ Value: var payee }] && KeyAddressCommand.IsFile(payee)
+                && order is { PaysAll: true, Payees: [var heir] } && heir.Address != key.Address && !parsed.GetValue(_dryRun))
+            {
+                return context.End(ExitCode.Unusable,
+                    $"nothing was sent, because this can mean two things. To replace the key and keep its address and ids: bloom rekey {path} "
+                    + $"{payee}. To pay everything to another address, which does not get the ids: name {heir.Address} in place of {payee}");
+            }
 
             var session = (NodeApi api) => new PaySession(context, api, key, ReadOptions(parsed));
             var journal = parsed.GetValue(_id) is null ? null : _journal.Open(parsed, path);
             return await NodeCommand.Run(context, node, parsed, api => table is not null
                 ? new TablePayment(session(api), table, _columns.Read(parsed)).Run(cancellation)
-                : new SinglePayment(session(api), order!, journal, successor).Run(cancellation), cancellation);
+                : new SinglePayment(session(api), order!, journal).Run(cancellation), cancellation);
         }
     }
 
@@ -188,6 +194,8 @@ public sealed class PayCommand
         return new PayOptions(fee, parsed.GetValue(_dryRun), parsed.GetValue(_yes), !parsed.GetValue(_noWait), parsed.GetValue(_json))
         {
             Id = parsed.GetValue(_id),
+            PaysRest = parsed.GetValue(_rest),
+            KeyFile = parsed.GetRequiredValue(_keyFile),
             Count = parsed.GetValue(_again) ?? 1,
         };
     }

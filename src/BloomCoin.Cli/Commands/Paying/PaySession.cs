@@ -18,12 +18,18 @@ internal sealed record PayOptions(PaymentFee? Fee, bool IsDry, bool IsAgreed, bo
     /// <summary>The value of --again; 1 without it.</summary>
     public int Count { get; init; }
 
-    /// <summary>Returns the id of an order that is paid once (spec/payments 4).</summary>
-    public string IdOf(WalletOrder order) =>
-        (Id is null ? Marks.DeriveId(order) : Marks.Normalise(Id)) + (Count > 1 ? FormattableString.Invariant($"#{Count}") : "");
+    /// <summary>Whether to pay only the rows that the id has not paid.</summary>
+    public bool PaysRest { get; init; }
+
+    /// <summary>The payer's key file, for the commands that a message advises.</summary>
+    public required string KeyFile { get; init; }
 
     /// <summary>Returns how to pay an id that is used up.</summary>
     public string HowToPayAgain => FormattableString.Invariant($"to pay again on purpose, add --again {Count + 1}");
+
+    /// <summary>Returns the id of an order that is paid once (spec/payments 4).</summary>
+    public string IdOf(WalletOrder order) =>
+        (Id is null ? Marks.DeriveId(order) : Marks.Normalise(Id)) + (Count > 1 ? FormattableString.Invariant($"#{Count}") : "");
 }
 
 /// <summary>What one run of bloom pay works with, and how it asks and fails.</summary>
@@ -99,16 +105,23 @@ internal sealed record PaySession(CommandContext Context, NodeApi Node, PrivateK
     public static string DescribeRepeat(Payout payout) =>
         payout.IsFinal ? $"paid before{payout.Parts[^1].Block.Describe()}" : "sent before";
 
+    /// <summary>Returns an argument as a shell needs it.</summary>
+    public static string Quote(string text) => text.All(letter => char.IsAsciiLetterOrDigit(letter) || "-_./".Contains(letter))
+        ? text
+        : $"'{text.Replace("'", @"'\''", StringComparison.Ordinal)}'";
+
     /// <summary>Returns the line for a failure, with what the user can do about it.</summary>
     /// <param name="failure">The failure.</param>
     /// <param name="id">The id of the order.</param>
+    /// <param name="order">The order.</param>
     /// <param name="repeat">What completes an undecided order.</param>
-    public string Explain(PaymentException failure, string id, string repeat) => failure switch
+    public string Explain(PaymentException failure, string id, WalletOrder order, string repeat) => failure switch
     {
-        { Failure: PaymentFailure.OtherOrder or PaymentFailure.Cancelled } => $"{failure.Message}: {Options.HowToPayAgain}",
-        { Failure: PaymentFailure.Vanished } => $"{failure.Message}: {repeat}, with a higher --fee-rate; or bloom cancel KEY '{id}'",
+        { Failure: PaymentFailure.OtherOrder or PaymentFailure.Cancelled } => $"{failure.Message}; {Advise(failure.Order, id, order)}",
+        { Failure: PaymentFailure.Vanished } => $"{failure.Message}: {repeat}, with a higher --fee-rate; or {Command("cancel", id)}",
+        { Payees: > 0, Order: { } status } when failure.Payees < order.Payees.Count =>
+            $"{failure.Message}; {status.Summarise()}: {repeat}",
         { Undecided: not null } or { Failure: PaymentFailure.NoAnswer } => $"{failure.Message}: {repeat}",
-        { Payees: > 0 } => $"{failure.Message}; {failure.Payees} payees have their transaction, and the same command pays the others",
         _ => failure.Message,
     };
 
@@ -119,4 +132,21 @@ internal sealed record PaySession(CommandContext Context, NodeApi Node, PrivateK
         { Failure: PaymentFailure.TimedOut, Undecided: not null } => ExitCode.NotFinal,
         _ => ExitCode.Refused,
     };
+
+    /// <summary>Returns what to do about an id that is used. It advises to pay all payees only if all or none of them are paid.</summary>
+    private string Advise(OrderStatus? status, string id, WalletOrder order)
+    {
+        var lookUp = $"{Command("order", id)} shows who is paid, and a new --id pays whatever you still owe";
+        if (status is null) return lookUp;
+        var rest = Rest.Of(order.Payees, status.Paid);
+        var payRest = $"repeat the command with {(Options.Id is null ? $"--id {Marks.DeriveId(order)} " : "")}--rest to pay only the others";
+        return status.State == OrderState.Open
+                ? $"to finish it, repeat it with the first table; or stop it with {Command("cancel", id)}, and then {payRest}"
+            : status.Paid.Count == 0 ? Options.PaysRest ? payRest : Options.HowToPayAgain
+            : order.PaysAll || rest.Strangers.Count > 0 ? lookUp
+            : rest.Unpaid.Count == 0 ? $"these are all payees of this command; {Options.HowToPayAgain}"
+            : payRest;
+    }
+
+    private string Command(string verb, string id) => $"bloom {verb} {Quote(Options.KeyFile)} {Quote(id)}";
 }

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using BloomCoin.Chain;
+using BloomCoin.Keys;
 
 namespace BloomCoin.Cli.Commands.Paying;
 
@@ -48,9 +49,20 @@ internal sealed record PaidPartFacts(
 
 /// <summary>What bloom order and bloom cancel print with --json.</summary>
 /// <param name="Block">The block of the last transaction.</param>
-internal sealed record OrderFacts(string Id, string State, IReadOnlyList<string> Txids, BlockPlaceFacts? Block)
+/// <param name="Paid">The payees of the final transactions.</param>
+/// <param name="Pending">The payees of the others.</param>
+/// <param name="UnsentParts">The number of transactions that the order still needs.</param>
+internal sealed record OrderFacts(
+    string Id, string State, IReadOnlyList<string> Txids, BlockPlaceFacts? Block, IReadOnlyList<VerifiedPayeeFacts> Paid,
+    IReadOnlyList<VerifiedPayeeFacts> Pending, int UnsentParts)
 {
+    public static OrderFacts Of(string id, OrderStatus status) => new(
+        id, NameOf(status.State), [.. status.Transactions.Select(txid => $"{txid}")], status.Block, [.. status.Paid.Select(FactsOf)],
+        [.. status.Pending.Select(FactsOf)], status.UnsentParts);
+
     public static string NameOf(OrderState state) => JsonNamingPolicy.SnakeCaseLower.ConvertName($"{state}");
+
+    private static VerifiedPayeeFacts FactsOf(Payee payee) => new($"{payee.Address}", payee.Amount, payee.Reference);
 }
 
 /// <summary>What bloom send --json prints: an entry for each transaction, in the order of the command line.</summary>

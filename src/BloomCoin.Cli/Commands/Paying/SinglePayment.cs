@@ -4,6 +4,7 @@ using BloomCoin.Cli.Commands.Peers;
 using BloomCoin.Cli.Commands.Queries;
 using BloomCoin.Cli.Terminal;
 using BloomCoin.Keys;
+using BloomCoin.Wallet.Paying;
 
 namespace BloomCoin.Cli.Commands.Paying;
 
@@ -11,8 +12,7 @@ namespace BloomCoin.Cli.Commands.Paying;
 /// <param name="session">The node, the key and the options.</param>
 /// <param name="payee">The order, without its fee.</param>
 /// <param name="journal">The journal of the ids that were paid without marks; null if there is none.</param>
-/// <param name="successor">The key that gets all coins, and succeeds the paying key; null for any other payment.</param>
-internal sealed class SinglePayment(PaySession session, WalletOrder payee, IPaymentJournal? journal, PrivateKey? successor)
+internal sealed class SinglePayment(PaySession session, WalletOrder payee, IPaymentJournal? journal)
 {
     private readonly CommandContext _context = session.Context;
     private readonly PayOptions _options = session.Options;
@@ -24,7 +24,12 @@ internal sealed class SinglePayment(PaySession session, WalletOrder payee, IPaym
     /// <remarks>A journal may have the value of --id in the spelling in which it came.</remarks>
     private string Id => _drawn ?? (_options is { Id: { } named, Count: 1 } ? named : _options.IdOf(_order));
 
-    private string Repeat => _drawn is null ? PaySession.Repeat : $"repeat the command with --id {_drawn}, which pays nobody twice";
+    /// <summary>Whether the id comes from the payee alone, and so cannot tell a repeat from a new payment.</summary>
+    private bool IsGuessed => _options.Id is null && _drawn is null && Marks.IdOfRefund(_order) is null;
+
+    private string Repeat => _drawn is null && !IsGuessed
+        ? PaySession.Repeat
+        : $"repeat the command with --id {_drawn ?? Marks.DeriveId(_order)}, which pays nobody twice";
 
     public async Task<int> Run(CancellationToken cancellation)
     {
@@ -39,7 +44,7 @@ internal sealed class SinglePayment(PaySession session, WalletOrder payee, IPaym
         }
         catch (PaymentException failure)
         {
-            return _context.End(PaySession.CodeOf(failure), session.Explain(failure, Id, Repeat));
+            return _context.End(PaySession.CodeOf(failure), session.Explain(failure, Id, _order, Repeat));
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested && !_options.IsDry)
         {
@@ -85,14 +90,7 @@ internal sealed class SinglePayment(PaySession session, WalletOrder payee, IPaym
 
     private async Task<int> Pay(BloomWallet wallet, CancellationToken cancellation)
     {
-        if (_drawn is not null) session.Note($"this payment has the id {_drawn}");
-        if (successor is not null)
-        {
-            using var heir = new BloomWallet(session.Node, successor) { OnNote = session.Note };
-            await heir.Succeed(wallet, cancellation);
-            session.Note($"{successor.Address} succeeds this key, and pays none of its ids again");
-        }
-
+        if (_options.Id is null || _options.Count > 1) session.Note($"this payment has the id {Id}");
         var payout = await session.Pay(wallet, Id, _order, cancellation);
         var part = payout.Parts[0];
         Print(payout, $"{PaySession.VerbFor(payout)}: txid {part.Transaction.Id}", sheet =>
@@ -102,6 +100,12 @@ internal sealed class SinglePayment(PaySession session, WalletOrder payee, IPaym
             if (part.Block?.Confirmations is { } confirmations) confirmations.WriteTo(sheet);
             else sheet.Add("final", payout.IsFinal ? "yes" : "no");
         });
+
+        if (IsGuessed && payout.IsRepeated)
+        {
+            return _context.End(ExitCode.MadeBefore, $"nothing was paid now, because the same was {PaySession.DescribeRepeat(payout)}: "
+                + $"if that is this payment, {Repeat}; {_options.HowToPayAgain}, or a new --id");
+        }
 
         // Without --id, a script that answered another code by repeating the command would pay again.
         return payout.IsFinal || _options.Id is null

@@ -5,6 +5,7 @@ using BloomCoin.Cli.Commands.Queries;
 using BloomCoin.Cli.Terminal;
 using BloomCoin.Keys;
 using BloomCoin.Wallet.Journals;
+using BloomCoin.Wallet.Paying;
 
 namespace BloomCoin.Cli.Commands.Paying;
 
@@ -30,12 +31,28 @@ internal sealed class TablePayment(PaySession session, string path, ColumnChoice
         try
         {
             using var journal = _options.Count == 1 && Path.Exists(Journal) ? new TableJournal(path) : null;
-            using var wallet = session.OpenWallet(journal);
+            using BloomWallet wallet = session.OpenWallet(_options.PaysRest ? null : journal), plain = session.OpenWallet(journal: null);
+            if (await FindUnfinished(plain, id, order, journal is not null, cancellation) is { } unfinished)
+                return _context.End(ExitCode.Unusable, $"nothing was sent, because {unfinished}");
+            if (_options.PaysRest)
+            {
+                if (isAmbiguous) return table.Refuse(_context, path);
+                (id, var rest) = await Rest.Find(wallet, id, order, cancellation);
+                if (rest is null) return EndWithoutRest(id, order);
+                order = rest;
+            }
+
+            // Without a name, a table is only continued. Its payees cannot say whether a payment is meant again.
+            var before = _options is { Id: null, IsDry: false } ? await wallet.FindOrder(id, cancellation) : null;
+            if (before?.State == OrderState.Unknown && !isAmbiguous) return await PayUnderNewName(cancellation);
 
             // A payment that has begun settles the reading: the wallet continues it only with the same payees.
             var estimate = await wallet.Estimate(id, order, cancellation);
             if (isAmbiguous && estimate.Payees.Count == order.Payees.Count) return table.Refuse(_context, path);
-            return await Pay(wallet, table, id, order, estimate, cancellation);
+            if (before?.State != OrderState.Paid) return await Pay(wallet, table, id, order, estimate, cancellation);
+            Print(await session.Pay(wallet, id, order, cancellation), id);
+            return _context.End(ExitCode.MadeBefore, $"nothing was paid now, because the same table was paid{before.Block.Describe()}: "
+                + $"to pay it anew, {(journal is null ? "" : $"delete {Journal}, and ")}give it a name with --id");
         }
         catch (PaymentException failure) when (isAmbiguous && failure.Failure == PaymentFailure.OtherOrder)
         {
@@ -44,7 +61,7 @@ internal sealed class TablePayment(PaySession session, string path, ColumnChoice
         }
         catch (PaymentException failure)
         {
-            return _context.End(PaySession.CodeOf(failure), session.Explain(failure, id, PaySession.Repeat));
+            return _context.End(PaySession.CodeOf(failure), session.Explain(failure, id, order, PaySession.Repeat));
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
@@ -65,11 +82,44 @@ internal sealed class TablePayment(PaySession session, string path, ColumnChoice
         }
     }
 
+    /// <summary>Returns why a new id could pay rows again that a payment without a name has paid; null if there is no such payment.</summary>
+    private async Task<string?> FindUnfinished(
+        BloomWallet wallet, string id, WalletOrder order, bool hasJournal, CancellationToken cancellation)
+    {
+        const string Finish = "finish that payment by the same command without --id";
+        if (_options.Id is null || await wallet.FindState(id, cancellation) != OrderState.Unknown) return null;
+        return hasJournal ? $"{Journal} is of an earlier payment of this table: {Finish}, and then delete that file"
+            : await wallet.FindState(Marks.DeriveId(order), cancellation) == OrderState.Open ? $"this table was begun before: {Finish}"
+            : null;
+    }
+
+    private async Task<int> PayUnderNewName(CancellationToken cancellation)
+    {
+        const string Need = "nothing was sent, because a table needs a name that is paid once, such as --id wages-2027-01";
+        if (!_context.HasKeyboard) return _context.End(ExitCode.Unusable, Need);
+        await _context.Error.WriteAsync("A name for this payment, which is paid once, such as wages-2027-01: ");
+        var name = await _context.Input.ReadLineAsync(cancellation) ?? "";
+        if (OrderCommands.CheckId($"{name}#{_options.Count}") is not null || OrderCommands.CheckId(name) is not null)
+            return _context.End(ExitCode.Unusable, Need);
+        session.Note($"to continue this payment after an interruption, add --id {PaySession.Quote(name.Trim())} to the command");
+        return await new TablePayment(session with { Options = _options with { Id = name } }, path, columns).Run(cancellation);
+    }
+
+    private int EndWithoutRest(string id, WalletOrder order) => _options.AsJson
+        ? _context.Report(
+            null, new PaidFacts("final", $"{session.Key.Address}", order.Payees.Count, Funds.Sum(order.Payees), null, []) { Id = id, Repeated = true },
+            PayingJson.Default.PaidFacts)
+        : _context.Show($"all payees in {path} are paid");
+
+    private string DescribeRepeat(Payout payout) =>
+        PaySession.DescribeRepeat(payout) + (_options is { Id: not null, PaysRest: false } ? $"; {_options.HowToPayAgain}" : "");
+
     private async Task<int> Pay(
         BloomWallet wallet, PayeeFile table, string id, WalletOrder order, PayoutEstimate estimate, CancellationToken cancellation)
     {
         if (estimate.Payees.Count > 0)
         {
+            if (!_options.IsDry && id != _options.Id) session.Note($"this payment has the id {id}");
             foreach (var ambiguity in table.Ambiguities) session.Note($"{path} is continued as it was begun, despite {ambiguity}");
 
             // With --json, the output has only the document.
@@ -77,7 +127,7 @@ internal sealed class TablePayment(PaySession session, string path, ColumnChoice
             else _context.Report(null, sheet => Summarise(sheet, table, estimate));
 
             // The money for the others may be the change of a transaction that has yet to be sent again, or that is lost.
-            var isContinued = estimate.Payees.Count < table.Payees.Count && !_options.IsDry;
+            var isContinued = estimate.Payees.Count < order.Payees.Count && !_options.IsDry;
             if (estimate.Refusal is { } refusal && !isContinued) return _context.End(ExitCode.Refused, refusal);
             if (!_options.IsDry && !await session.IsAgreed(estimate))
                 return _context.End(ExitCode.Refused, "nothing was sent: answer y to pay, or add --yes");
@@ -106,7 +156,7 @@ internal sealed class TablePayment(PaySession session, string path, ColumnChoice
             sheet.Add("id", id);
             sheet.Add(
                 "state",
-                !payout.IsFinal ? "sent" : payout.IsRepeated ? $"{PaySession.DescribeRepeat(payout)}; {_options.HowToPayAgain}" : "final");
+                !payout.IsFinal ? "sent" : payout.IsRepeated ? DescribeRepeat(payout) : "final");
             sheet.Add("final", payout.IsFinal ? "yes" : "no");
         });
     }
@@ -125,8 +175,7 @@ internal sealed class TablePayment(PaySession session, string path, ColumnChoice
     {
         table.WriteTo(sheet);
         var unpaid = estimate.Payees;
-        foreach (var payee in unpaid.Take(ListedPayees))
-            sheet.Add("payee", $"{sheet.Address(payee.Address)} {sheet.Coins(payee.Amount)} {payee.Reference}".TrimEnd());
+        foreach (var payee in unpaid.Take(ListedPayees)) sheet.Add("payee", sheet.Describe(payee));
         if (unpaid.Count > ListedPayees) sheet.Add("more", $"{unpaid.Count - ListedPayees} payees");
         sheet.Add("payees", $"{unpaid.Count}");
         if (unpaid.Count < table.Payees.Count) sheet.Add("sent", $"{table.Payees.Count - unpaid.Count} before");
