@@ -26,7 +26,8 @@ public sealed class PythonNamesTests
         var letters = all.Where(one => one[0] is < '\u0500' or (>= '\u1100' and < '\u1200') or (>= '\u1e00' and < '\u2130')
             or (>= '\u3040' and < '\u3100') or (>= '\uac00' and < '\uac40'));
         var accents = all.FindAll(one => one[0] is (>= '\u0300' and < '\u0346') or (>= '\u3099' and <= '\u309a') or '\u1161' or '\u11a8');
-        var ids = all.Select(one => $"e{one}\u0301").Concat(letters.SelectMany(_ => accents, string.Concat)).Chunk(40).Select(string.Concat)
+        var ids = all.Select(one => $"e{one}\u0301").Concat(letters.SelectMany(_ => accents, (letter, accent) => letter + accent)).Chunk(40)
+            .Select(pieces => string.Concat(pieces))
             .Concat(all.Take(0x3100).Append("\ufeff").Select(one => $"{one}\ufeff{one}x{one}"));
 
         using var python = Process.Start(new ProcessStartInfo("python3", ["-c", Compare, RepositoryFile.Path("docs", "samples", "pay.py")])
