@@ -35,8 +35,8 @@ internal sealed class Rounds(IWalletNode node, TimeProvider time, Random random,
     private long _answered;
     private string? _note, _trouble;
 
-    /// <summary>The number of rounds since the last progress.</summary>
-    private int _stalls;
+    /// <summary>The number of rounds since the last progress, and of failed rounds in a row.</summary>
+    private int _stalls, _failures;
 
     /// <summary>The time after which the loop ends.</summary>
     public TimeSpan Limit { get; init; } = TimeSpan.MaxValue;
@@ -61,7 +61,7 @@ internal sealed class Rounds(IWalletNode node, TimeProvider time, Random random,
     /// <exception cref="NodeException">The last failure, if asking again does not help.</exception>
     public async Task<bool> Repeat(Func<Task<Outcome>> round, CancellationToken cancellation)
     {
-        (_answered, var failures) = (time.GetTimestamp(), 0);
+        (_answered, _failures) = (time.GetTimestamp(), 0);
         while (true)
         {
             cancellation.ThrowIfCancellationRequested();
@@ -70,16 +70,16 @@ internal sealed class Rounds(IWalletNode node, TimeProvider time, Random random,
             {
                 var outcome = await round();
                 if (outcome == Outcome.Done) return true;
-                (_answered, failures) = (time.GetTimestamp(), 0);
+                (_answered, _failures) = (time.GetTimestamp(), 0);
                 if (outcome != Outcome.Advanced) _stalls++;
                 if (outcome == Outcome.ToldFinal && _stalls > 1) pause = ShortestPause - time.GetElapsedTime(begun);
                 if (outcome == Outcome.Waiting) pause = Vary(UsualPause()) - time.GetElapsedTime(begun);
                 if (outcome == Outcome.Waiting && Elapsed >= LongestPause) await ExplainWait(cancellation);
             }
-            catch (NodeException failure) when (MayPass(failure, ++failures))
+            catch (NodeException failure) when (MayPass(failure, ++_failures))
             {
                 Note($"{failure.Message}; trying again");
-                (pause, _stalls) = (PauseAfter(failure, failures), _stalls + 1);
+                (pause, _stalls) = (PauseAfter(failure, _failures), _stalls + 1);
             }
 
             if (Elapsed >= Limit) return false;
@@ -109,7 +109,7 @@ internal sealed class Rounds(IWalletNode node, TimeProvider time, Random random,
     public async Task<List<NodeAnswer<T>>> AskEach<T>(Func<Task<NodeAnswer<T>>> ask, Func<T, bool> settles)
     {
         var answers = new List<NodeAnswer<T>>();
-        for (var (tries, most) = (1, AsksAll ? AllNodes : FewNodes); tries <= most; tries++)
+        for (var (tries, most) = (1, AsksAll ? AllNodes : _failures < FewNodes ? FewNodes : 1); tries <= most; tries++)
         {
             try
             {

@@ -24,6 +24,8 @@ public sealed class PayCommandTests : IDisposable
         KeyFile.Create(KeyPath, _key);
     }
 
+    private string QuotedKey => OperatingSystem.IsWindows() ? $"'{KeyPath}'" : KeyPath;
+
     private string KeyPath => _app.PathOf("my.key");
 
     /// <summary>The id that the first command has drawn.</summary>
@@ -198,7 +200,7 @@ public sealed class PayCommandTests : IDisposable
         await Advance(_app, () => paying.IsCompleted);
         Assert.Equal(1, await paying);
         AssertError($"the transaction was rejected: its fee is too low: the mempool is full; another node may have transaction {sent.Id}: "
-            + $"{Repeat}, with a higher --fee-rate; or bloom cancel KEY '{Id}'");
+            + $"{Repeat}, with a higher --fee-rate; or bloom cancel {QuotedKey} {Id}");
     }
 
     [Fact]
@@ -308,10 +310,10 @@ public sealed class PayCommandTests : IDisposable
         _node.Own(_key.Address, 5 * Bloom);
         _node.JudgeTransaction = transaction => new(transaction.Id, SubmitOutcome.Invalid, (int)Rule.Spending, reason);
         Assert.Equal(1, await Pay("1"));
-        Assert.InRange(_node.Submitted.Count, 2, 100);
+        Assert.InRange(_node.Submitted.Count, 2, 200);   // every fourth round asks all nodes
         var txid = Assert.Single(_node.Submitted.Select(sent => sent.Id).Distinct());
         AssertError($"the transaction was rejected: it breaks rule 6: {reason}; another node may have transaction {txid}: "
-            + $"{Repeat}, with a higher --fee-rate; or bloom cancel KEY '{Id}'");
+            + $"{Repeat}, with a higher --fee-rate; or bloom cancel {QuotedKey} {Id}");
     }
 
     [Fact]   // the node repeats a lost call to its grains, and the transaction may be in a block by then
