@@ -265,6 +265,7 @@ public sealed class OrderSearchTests
         /// <summary>Applies a transaction if the node's rules allow a block with it.</summary>
         private bool TryAdd(CoinView coins, Transaction transaction, bool hasRule)
         {
+            if (transaction.Inputs.Any(input => coins.Find(input.Spends).Status != CoinStatus.Unspent)) return false;   // saves time
             var rules = (hasRule && ObeysRule ? ChainParameters.Devnet : ChainParameters.Mainnet).Rules;
             var block = TestBlocks.On(TestBlocks.Genesis, 0, Transaction.CreateCoinbase(1, 0, default), transaction);
             return SpendingRules.Check(block, 1, coins, [], rules) is null;
