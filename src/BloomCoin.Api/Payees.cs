@@ -67,4 +67,9 @@ public sealed record PayeesFacts(
 public sealed record PayeeFacts(
     [property: JsonPropertyName("address")] string Address,
     [property: JsonPropertyName("amount")] ulong Amount,
-    [property: JsonPropertyName("reference")] string? Reference) : ApiRecord;
+    [property: JsonPropertyName("reference")] string? Reference) : ApiRecord
+{
+    /// <summary>The ignored cells of its row, such as a name, shortened; null if there are none. No payment contains them.</summary>
+    [JsonPropertyName("note")]
+    public string? Note { get; init; }
+}

@@ -33,6 +33,9 @@ public sealed record PayeeFile(IReadOnlyList<Payee> Payees, IReadOnlyList<string
     /// <summary>What the table has beside the payees: each further column, and each line of a title.</summary>
     public IReadOnlyList<string> Ignored { get; init; } = [];
 
+    /// <summary>For each payee, the ignored cells of its row, such as a name, shortened; null if there are none.</summary>
+    public IReadOnlyList<string?> Notes { get; init; } = [];
+
     /// <summary>
     /// Those of the <see cref="Faults"/> that a <see cref="ColumnChoice"/> settles, such as two columns of addresses. Beside them,
     /// <see cref="Payees"/> is only one of the possible readings.

@@ -102,6 +102,7 @@ internal sealed partial class PayeeTableReader
         {
             Columns = columns,
             Ignored = ignored,
+            Notes = read.ConvertAll(NoteOf),
             Ambiguities = ambiguities,
         };
     }
@@ -113,6 +114,12 @@ internal sealed partial class PayeeTableReader
 
     /// <summary>Returns whether a row is a line of backticks, as chats and Markdown put around a whole table.</summary>
     private static bool IsFence(TableRow row) => row.Cells is [var only] && Fence().IsMatch(only.Text);
+
+    private string? NoteOf(TableRow row)
+    {
+        var cells = Enumerable.Range(0, row.Cells.Count).Where(column => !_columns.IsRead(column) && row[column].Length > 0);
+        return string.Join(", ", cells.Select(column => row[column])) is { Length: > 0 } note ? TableRow.Excerpt(note) : null;
+    }
 
     private static string Describe(TableRow title) => $"line {title.Line}: {TableRow.Excerpt(title.Text)}";
 

@@ -88,7 +88,8 @@ internal static class PayeeRoutes
         var amount = file.Payees.Aggregate(0ul, (sum, payee) => sum + payee.Amount);
         return new PayeesFacts(file.Payees.Count, amount, outputs, faults, file.Repeated)
         {
-            Payees = [.. file.Payees.Select(payee => new PayeeFacts(payee.Address.ToString(), payee.Amount, payee.Reference))],
+            Payees = [.. file.Payees.Select((payee, at) =>
+                new PayeeFacts(payee.Address.ToString(), payee.Amount, payee.Reference) { Note = file.Notes[at] })],
             Columns = file.Columns,
             Ignored = file.Ignored,
         };

@@ -219,7 +219,8 @@ async function ask(path, decode, change) {
   if (isBehind) showLag(headers.get("Bloom-Behind-Reason"));
   const isForOperators = status >= 500 && document.body.dataset.audience === "guests";
   const why = isForOperators ? "the node cannot answer right now" : detail || `the node answers with status ${status}`;
-  throw Object.assign(new Error(`${why[0].toUpperCase()}${why.slice(1)}.`),
+  const typed = [...new URLSearchParams(path.split("?")[1]).values()].some(value => why.startsWith(`${value.trim()} `));   // keeps its case
+  throw Object.assign(new Error(`${typed ? why[0] : why[0].toUpperCase()}${why.slice(1)}.`),
     { status, outcome, rival, rule, cause, ...limits, isBehind, isSettled: isBehind || (status < 500 && status !== 429) });
 }
 

@@ -3,24 +3,28 @@ import { get } from "./api.js";
 import { onChange } from "./changes.js";
 import { listRepeats, lookUp } from "./claims.js";
 import { make, replace, urlWith } from "./dom.js";
+import { describeEarlier, findEarlier, noticeOfEarlier, timeOf } from "./earlier.js";
 import { isFinal } from "./final.js";
-import { readHistory } from "./history.js";
 import { keySetup, passwordInput } from "./keySetup.js";
-import { getFromAny } from "./knowledge.js";
-import { Cancelled, digestOf, hasOwnId, idOf, isRefund, nameOf, partsOf } from "./marks.js";
+import { Cancelled, digestOf, hasOwnId, idOf, isRefund, join, nameOf, partsOf } from "./marks.js";
 import * as oldJournal from "./oldJournal.js";
-import { NotPaid } from "./order.js";
+import { NotPaid, pauses } from "./order.js";
+import { listPayees, showWhole } from "./orderView.js";
+import { payeesOf, pays, readTransaction, sumOf } from "./outputs.js";
 import { lessTheFee, quote } from "./payment.js";
 import { receiving } from "./receiving.js";
-import { findRefundFault, sumRefunds } from "./refunds.js";
+import { checkRefund, sumRefunds } from "./refunds.js";
 import { CountedDigits, fault, largeAmount, party, quoted, receiptButton, sentence, ticket, verdict } from "./screen.js";
+import { findKeyFault } from "./signers.js";
 import { decide, forgetOrder, fragmentOf, listRemembered, listUndecided, notice, remember } from "./undecided.js";
 import { parameter } from "./url.js";
-import { network, number, parseAmount, price, symbol, transactionLink } from "./values.js";
+import { counted, network, parseAmount, price, symbol, transactionLink } from "./values.js";
+import { readWhole } from "./wholeOrder.js";
 
 /**
  * @typedef {import("./marks.js").Order} Order
  * @typedef {import("./order.js").Signer} Signer
+ * @typedef {import("./earlier.js").Earlier} Earlier
  * @typedef {import("./order.js").Wanted & { refunds?: string[] }} Wanted With the txids of the earlier refunds of the same payment.
  * @typedef {Wanted & { txid: string, time?: string, fee?: number }} Paid
  * @typedef {import("./screen.js").Child} Child
@@ -36,41 +40,53 @@ const Steps = {
   in_block: ["pending", "Paying…", "It is in a block, which is not final yet."],
   unreachable: ["unsure", "No answer yet", "It may be paid already. This page keeps trying."],
   delayed: ["unsure", "Not decided yet", "This node does not accept it now, but another one may have it. This page keeps trying."],
+  underpaid: ["pending", "Paying…", "Sent, but the network's fee has risen since. It may wait for long, unless you pay the present fee."],
+  held: ["pending", "Paying…", "Another transaction has this id, and waits for a block."],
+  sealed: ["pending", "Paying…", "Another transaction has this id, in a block that is not final yet."],
 };
+
+/** @type {Partial<Record<import("./order.js").Progress, string>>} What a cancellation says in place of the words of a payment. */
+const CancellingWords = {
+  pending: "The cancellation is sent. The payment is still made if it reaches a block first.",
+  in_block: "The cancellation is in a block, which is not final yet.",
+  underpaid: "The cancellation is sent, and waits for a block.",
+  held: "The node holds the payment, so it will probably be made. If it has waited for a minute, this page tries to replace it with a "
+    + "cancellation, for about twice its fee.",
+  sealed: "The payment is in a block, so it will probably be made. It can be cancelled only if that block is undone.",
+};
+
+/** The most earlier payments that a screen links. */
+const MaxLinked = 5;
 
 /** What a further part of a table adds to the fee, in outputs: its input, its mark and its change. */
 const OutputsOfPart = 5;
-
-/** The number of a table's payees that are listed. */
-const MaxListed = 1000;
 
 /**
  * Returns the order of a request that has an amount.
  * @param {Request} request
  * @param {Request} asked What its link says without the payer's additions.
+ * @param {typeof parameter} read Returns a parameter of the URL that has the link after #.
  * @returns {Order}
  */
-export function orderOf({ address, amount = 0, reference, outputs = [] }, asked) {
-  const order = { payees: [{ address, amount, reference }], outputs }, refunded = parameter("refunded");
+export function orderOf({ address, amount = 0, reference, outputs = [] }, asked, read = parameter) {
+  const order = { payees: [{ address, amount, reference }], outputs }, refunded = read("refunded");
   if (isRefund(order)) return { ...order, refundedBefore: refunded === null ? undefined : Number(refunded) };
-  return { ...order, isRequest: asked.amount !== undefined && asked.reference !== undefined };
+  return { ...order, isRequest: asked.amount !== undefined && asked.reference !== undefined, counted: read("counted")?.split(",") };
 }
-
-/** @param {Order} order */
-const sumOf = order => order.payees.reduce((sum, payee) => sum + BigInt(payee.amount), 0n);
 
 /** @type {(payees: { address: string, reference?: string }[]) => [string, Child][]} */
 const whom = payees => [
-  ["To", payees.length === 1 ? party(payees[0].address) : `${number(payees.length)} payees`],
+  ["To", payees.length === 1 ? party(payees[0].address) : payees.length > 1 && counted(payees.length, "payee")],
   ["For", payees.length === 1 && quoted(payees[0].reference)],
   ["Network", quoted(network)],
 ];
 
+/** @type {(id: string, paid: import("./marks.js").Payee[]) => [string, Child][]} */
+const progressOf = (id, paid) =>
+  [["Order id", quoted(id)], ["Final so far", paid.length > 0 && `${price(sumOf(paid))} to ${counted(paid.length, "payee")}`]];
+
 /** @type {(verb: string, ...children: Child[]) => HTMLElement} */
 const heading = (verb, ...children) => make("div", { className: "asked" }, make("h1", null, verb), ...children);
-
-/** @param {{ time?: string }} paid */
-const timeOf = ({ time }) => time && new Date(time).toLocaleString("en", { dateStyle: "medium", timeStyle: "short" });
 
 /** @type {(id: string, label: string, onclick: () => unknown, className?: string) => HTMLElement} */
 const action = (id, label, onclick, className = "quiet") => make("button", { type: "button", id, className, onclick }, label);
@@ -78,38 +94,28 @@ const action = (id, label, onclick, className = "quiet") => make("button", { typ
 /** @param {Wanted} wanted */
 const isSent = ({ id, payer, isSent }) => isSent || listRemembered(payer).some(one => one.id === id);
 
+/** @type {(id: string, words?: string) => HTMLElement} */
+const warning = (id, words) => make("p", { id, className: "sentence warning", hidden: !words }, words);
+
 /**
- * Adds the amount and the fee that a final transaction has paid.
+ * Adds the amount and the fee that a final transaction has paid. The id of a refund or of all coins does not fix the amount.
  * @param {Wanted} wanted
  * @param {import("./order.js").Result["claim"]} claim
  * @returns {Promise<Paid>}
  */
 async function describe(wanted, { txid, block } = { txid: "" }) {
-  const { order } = wanted, paid = { ...wanted, txid, time: block?.time };
-  const isVariable = order.isAll || isRefund(order);   // their id does not fix their amount
-  const found = await getFromAny(`transactions/${txid}`).catch(failure => isVariable ? Promise.reject(failure) : undefined);
-  if (!found) return paid;
-  const payees = found.transaction.outputs.filter((/** @type {{ change: boolean }} */ output) => !output.change);
-  const amount = isVariable && sumOf({ ...order, payees }) || wanted.amount;
-  return { ...paid, amount, fee: partsOf(order).length === 1 ? found.transaction.fee : undefined };
-}
-
-/**
- * Returns a recent payment of the same amount to the same payee. An order without a reference has no id by which to find it.
- * @param {Wanted} wanted
- */
-async function findSimilar(wanted) {
-  const [{ address, amount }] = wanted.order.payees, rows = wanted.order.isAll ? [] : await readHistory(wanted.payer, () => true);
-  const row = rows.find(({ sent, final, payments }) => sent > 0 && final
-    && payments?.some(one => one.to === address && one.amount === amount && !one.reference));
-  return row && { ...wanted, txid: row.txid, time: row.time };
+  const transaction = await readTransaction(txid);
+  return { ...wanted, txid, time: block?.time, amount: sumOf(payeesOf(transaction)), fee: transaction.fee };
 }
 
 /**
  * Returns whether the till had counted a payment when it asked for the rest.
- * @param {string} txid
+ * @type {(order: Order, payment: { txid: string }) => boolean}
  */
-const isCounted = txid => parameter("counted")?.split(",").includes(txid.slice(0, CountedDigits)) === true;
+const isCounted = (order, { txid }) => order.counted?.includes(txid.slice(0, CountedDigits)) === true;
+
+/** @type {(wanted: Wanted) => Order} Returns the table, with its name, of which an order pays all rows or the rest. */
+const tableOf = ({ id, order }) => order.table ?? { ...order, id };
 
 /** Leads back to the till from which a refund was opened, or to the wallet. */
 function exitUrl() {
@@ -177,7 +183,7 @@ export class Checkout {
   }
 
   /**
-   * Shows an order. An earlier payment with its id is decided first. For a request, that is the result; any other order may be meant again,
+   * Shows an order. An earlier payment with its id is decided first. A request that is paid says so; any other order may be meant again,
    * so the payer is asked.
    * @param {Order} asked
    * @param {Child} [notes] What the payer must know before paying.
@@ -185,32 +191,93 @@ export class Checkout {
    */
   async open(asked, notes, isAgain = false) {
     const payer = this.#key.address, digest = await digestOf(asked), order = { ...asked };
+    const { latest: old } = await oldJournal.find(payer, order);
+    if (old && !old.block) return void this.#run({ ...old, order, isSent: true }, { isEarlier: true });
+    if (order.isTable) return this.#openTable(order, notes, old);
     for (const begun of hasOwnId(order) ? [] : listRemembered(payer)) {
       if (await digestOf(begun.order) === digest) order.id ??= begun.order.id;
     }
 
     order.id ??= await idOf(order);
-    const [{ found, nextId }, { latest: old }] = await Promise.all([listRepeats(payer, order.id), oldJournal.find(payer, order)]);
+    const [{ found, nextId }, [listed]] = await Promise.all([listRepeats(payer, order.id), findEarlier(payer, order.payees)]);
     const payments = found.filter(claim => claim.digest !== Cancelled), [last, paidLast] = [found.at(-1), payments.at(-1)];
-    const next = { id: nextId, payer, order, amount: sumOf(order), refunds: payments.map(claim => claim.txid) };
-    const meet = (/** @type {Paid} */ paid) =>
-      order.isRequest && !isAgain && !isCounted(paid.txid) ? this.#showPaid(paid, true) : this.#ask(next, notes, paid);
-    for (const claim of found) if (isFinal(claim.block) && partsOf(order).length === 1) forgetOrder({ ...next, id: claim.id });
-    if (old && (!old.block || (order.isRequest && !paidLast))) this.#run({ ...old, order, isSent: true }, {}, meet);
-    else if (last && (!isFinal(last.block) || (last.digest === digest && partsOf(order).length > 1)))
-      this.#run({ ...next, id: last.id, isSent: true, refunds: next.refunds.filter(txid => txid !== last.txid) }, {}, meet);
-    else if (paidLast) await meet(await describe({ ...next, id: paidLast.id }, paidLast));
-    else if (old) await meet({ ...old, time: old.block?.time });
-    else await this.#ask(next, notes, hasOwnId(order) ? undefined : await findSimilar(next));
+    const next = { id: nextId, payer, order, amount: sumOf(order.payees), refunds: payments.map(claim => claim.txid) };
+    for (const claim of found) if (isFinal(claim.block)) forgetOrder({ ...next, id: claim.id });
+    if (last && !isFinal(last.block) && !isCounted(order, last))
+      return this.resume({ ...next, id: last.id, refunds: next.refunds.filter(txid => txid !== last.txid) });
+
+    // The id also finds a payment that is too old for the search of the history, or that a predecessor has made.
+    const isPaid = paidLast && isFinal(paidLast.block)
+      && pays(await readTransaction(paidLast.txid), order.payees, order.isAll || isRefund(order));
+    const paid = isPaid ? await describe({ ...next, id: paidLast.id }, paidLast) : old && { ...old, time: old.block?.time };
+    const earlier = paid && !listed.some(({ txid }) => txid === paid.txid) ? [...listed, { ...paid, isFinal: true }] : listed;
+    const uncounted = earlier.filter(one => !isCounted(order, one));
+    if (!order.isRequest || isAgain || sumOf(uncounted) < next.amount) await this.#ask(next, notes, { earlier: [earlier] });
+    else if (paid && uncounted.length === 1 && uncounted[0].txid === paid.txid) await this.#showPaid({ ...paid, order }, true);
+    else await this.#showEarlier(next, notes, uncounted);
   }
 
   /**
-   * Asks the node about a payment that this browser has begun. Signs nothing without another tap.
+   * Shows what a key has paid under an id. Returns false if the node knows nothing of it.
+   * @param {string} id
+   */
+  async openId(id) {
+    if ((await readWhole(this.#key.address, id)).stage === "unused") return false;
+    await this.#showTable({ ...join([]), isTable: true, id });
+    return true;
+  }
+
+  /**
+   * Asks the node about a payment that was begun. Signs nothing without another tap.
    * @param {Wanted} wanted
    */
   resume(wanted) {
-    const isEarlier = !listRemembered(wanted.payer).some(({ id }) => id === wanted.id);
-    this.#run({ ...wanted, isSent: true }, {}, paid => this.#showPaid(paid, isEarlier));
+    this.#run({ ...wanted, isSent: true }, { isEarlier: !listRemembered(wanted.payer).some(({ id }) => id === wanted.id) });
+  }
+
+  /**
+   * Only a person can say whether a table is meant again. So without a name, it is only continued under the id of its contents.
+   * @param {Order} table
+   * @param {Child} [notes]
+   * @param {oldJournal.Entry} [old] Its final payment in the old journal.
+   */
+  async #openTable(table, notes, old) {
+    if (table.id !== undefined) return this.#showTable(table, notes);
+    const payer = this.#key.address, { found, nextId } = await listRepeats(payer, await idOf(table));
+    const id = listRemembered(payer).some(one => one.id === nextId) ? nextId : found.at(-1)?.id;
+    if (id) return this.#showTable({ ...table, id }, notes);
+    if (old) return this.#showPaid({ ...old, order: table, time: old.block?.time }, true);
+    throw new Error("Give this payment a name, such as its month. The network pays each name once, also if you enter the table again.");
+  }
+
+  /**
+   * Shows who is paid under the name of a table, and what can still be done. Asks for the payment if the name is unused.
+   * @param {Order} table Without payees, only its name is known.
+   * @param {Child} [notes]
+   */
+  async #showTable(table, notes, paidHeadline = "You paid before") {
+    const payer = this.#key.address, rows = table.payees.length > 0 ? table : undefined, signal = this.close(), problem = fault();
+    let shown = "";
+    const refresh = async () => {
+      const whole = await readWhole(payer, `${table.id}`, rows), { stage, lastId, due, claims } = whole;
+      const ask = () => due && this.#ask({ id: due.id, payer, order: due.order, amount: sumOf(due.order.payees) }, notes,
+        { paidParts: due.paidParts, own: claims.map(claim => claim.txid) });
+      const now = JSON.stringify([stage, claims.map(({ txid, block }) => [txid, isFinal(block)])]);
+      if (signal.aborted || now === shown) return;
+      if (due && stage === "unused") return ask();
+      shown = now;
+      const isOpen = stage === "open" || stage === "pending", last = { id: lastId, payer, order: { ...join([]), isTable: true, table } };
+      if (!isOpen) forgetOrder({ ...last, amount: 0n });
+      replace(this.element, [...showWhole(whole, rows, rows ? paidHeadline : undefined),
+        due && action("rest", whole.payments.length > 0 ? "Pay the rest" : "Pay after all",
+          () => ask()?.catch(failure => problem.textContent = failure.message), "primary"), due && problem,
+        isOpen && action("cancel-order", "Cancel the rest", () => this.#cancelOrder({ ...last, amount: 0n, isSent: true })),
+        make("a", { id: "done", className: `button ${due || isOpen ? "quiet" : "primary"}`, href: exitUrl() },
+          isOpen ? "Leave this page" : "Done"),
+        stage === "complete" && claims.length === 1 && receiptButton(claims[0].txid)]);
+    };
+    await refresh();
+    if (!signal.aborted) this.#follow(refresh);
   }
 
   /** Ends the screen, and returns the signal that ends the next one. */
@@ -235,6 +302,15 @@ export class Checkout {
     this.#update();
   }
 
+  /**
+   * Repeats the reads for the next screen until it is shown, or until the payer has gone to another one.
+   * @param {() => Promise<unknown>} show
+   */
+  async #insist(show) {
+    const [shown, pause] = [this.element.firstChild, pauses()];
+    while (this.element.firstChild === shown && !await show().then(() => true, () => false)) await pause();
+  }
+
   #cancelButton(label = "Cancel") {
     return action("cancel", label, () => {
       this.close();
@@ -245,10 +321,12 @@ export class Checkout {
   /**
    * @param {Wanted} wanted
    * @param {Child} [notes]
-   * @param {Paid} [earlier] A final payment of the same order.
-   * @param {number} paidParts Those of a table that was begun.
+   * @param {object} [known]
+   * @param {Earlier[][]} [known.earlier] What the key has paid to each payee.
+   * @param {number} [known.paidParts] Those of a table that was begun.
+   * @param {string[]} [known.own] The txids of the table's other rows.
    */
-  async #ask(wanted, notes, earlier, paidParts = 0) {
+  async #ask(wanted, notes, { earlier, paidParts = 0, own = [] } = {}) {
     const { id, payer, order, refunds = [] } = wanted, key = this.#key, signal = this.close(), isBegun = isSent(wanted);
     const password = key.unlock && passwordInput("unlock"), problem = fault(), lack = fault();
     const top = make("div", { className: "steps" }), verb = isRefund(order) ? "Refund" : "Pay";
@@ -258,8 +336,9 @@ export class Checkout {
     const isPayee = (/** @type {{ address: string }} */ one) => order.payees.some(payee => payee.address === one.address);
     const ownRequest = isPayee(key) && order.isRequest ? "This request is your own. The till does not count what its key pays." : undefined;
     const parts = partsOf(order), blanks = Array(OutputsOfPart * (parts.length - paidParts - 1)).fill({ address: "", amount: 0 });
-    const rest = { ...order, outputs: [...parts.slice(paidParts).flat(), ...blanks] }, name = await nameOf(id, paidParts);
-    const { latest: old } = await oldJournal.find(payer, order), isRepeat = earlier && order.refundedBefore === undefined;
+    const { payees, outputs } = join(parts.slice(paidParts)), rest = { ...order, outputs: [...outputs, ...blanks] };
+    const name = await nameOf(id, paidParts), { latest: old } = await oldJournal.find(payer, order);
+    const list = make("div", { hidden: !order.isTable }), repeat = warning("earlier"), hasNotice = order.refundedBefore === undefined;
     let agreed = wanted, isBusy = false;
     const begin = async (/** @type {boolean} */ cancels) => {
       if (isBusy) return;
@@ -273,21 +352,39 @@ export class Checkout {
       }
     };
     const refresh = async () => {
-      const [funds, refundFault] = await Promise.all([
-        lookUp(payer, [name], one => !quote(rest, one, payer).isShort), findRefundFault(payer, order, refunds)]);
+      const history = await findEarlier(payer, payees);   // first, so that a payment with this id is not taken for another one
+      const [funds, refund] = await Promise.all([
+        lookUp(payer, [name], one => !quote(rest, one, payer).isShort), checkRefund(payer, order, refunds)]);
       if (signal.aborted) return;
-      if (funds.claims.some(claim => claim.name === name && isFinal(claim.block))) return void this.#run({ ...wanted, isSent: true }, {});
-      const cost = quote(rest, funds, payer), obstacle = ownRequest ?? refundFault;
+      const claim = funds.claims.find(one => one.name === name);
+      if (isFinal(claim?.block)) return void this.#run({ ...wanted, isSent: true }, { isEarlier: true });
+
+      // A button that the payer has already read never changes its meaning.
+      const found = history.map(some => some.filter(({ txid }) => txid !== claim?.txid && !own.includes(txid)));
+      const seen = new Set((earlier ?? found).flat().map(one => one.txid)), news = new Set(found.flat().filter(one => !seen.has(one.txid)));
+      if (news.size > 0 && hasNotice) return this.#showEarlier(wanted, notes, [...news]);
+      const before = found.map((some, at) => [...some,
+        ...earlier?.[at].filter(one => one.isFinal && !some.some(({ txid }) => txid === one.txid)) ?? []]);
+      const words = hasNotice ? noticeOfEarlier(payees, before) : undefined;
+      earlier ??= found;
+      Object.assign(repeat, { hidden: !words, textContent: words ?? "" });
+      if (order.isTable && list.dataset.shown !== JSON.stringify(before.map(describeEarlier))) {
+        list.dataset.shown = JSON.stringify(before.map(describeEarlier));
+        replace(list, [listPayees(payees.map((payee, at) =>
+          ({ ...payee, state: before[at].length > 0 ? `You ${describeEarlier(before[at])}` : undefined, isWarning: true })))]);
+      }
+
+      const cost = quote(rest, funds, payer), obstacle = findKeyFault(key, funds.signers) ?? ownRequest ?? refund.fault;
       agreed = { ...wanted, amount: order.isAll ? cost.amount : wanted.amount, feeRate: funds.fee_rate };
       replace(top, [heading(verb, largeAmount(cost.amount)), ticket([
-        ...whom(order.payees),
+        ...whom(payees),
         ["Fee", cost.join ? "a little, to join many small coins" : cost.fee > 0 && `${blanks.length ? "about " : ""}${price(cost.fee)}`],
         ["You have", !cost.isShort && price(funds.available)],
-        ["Order id", !hasOwnId(order) && id],
+        ["Order id", quoted(id)],
       ])]);
-      const lower = cost.isShort && isRefund(order) && !obstacle && lessTheFee(order, funds, payer);
+      const lower = cost.isShort && isRefund(order) && !obstacle && lessTheFee(order, funds, payer, refund.fees ?? 0);
       Object.assign(less, { hidden: !lower, onclick: () => lower && this.open(lower, sentence("The fee is taken from the refund.")) });
-      button.textContent = `${verb} ${price(cost.amount)}${isRepeat ? " more" : ""}`;
+      button.textContent = `${verb} ${price(cost.amount)}${words ? " more" : ""}`;
       button.disabled = (obstacle ?? cost.fault) !== undefined;
       [lack.textContent, topUp.hidden] = [obstacle ?? cost.fault ?? "", obstacle !== undefined || !cost.isShort];
     };
@@ -298,12 +395,9 @@ export class Checkout {
       event.preventDefault();
       begin(false);
     };
-    const warning = (/** @type {string} */ id, /** @type {string} */ words) => make("p", { id, className: "sentence warning" }, words);
-    this.#render(top, order.payees.length > 1 && listPayees(order), notes,
-      isPayee(key) && !ownRequest && sentence("This pays your own address."), ...others.map(other => notice(other, true)),
-      isRepeat && !isCounted(earlier.txid)
-        && warning("earlier", `You paid ${price(earlier.amount)} with the same order on ${timeOf(earlier)}. This is another payment.`),
-      isBegun && warning("begun", paidParts > 0 ? `${paidParts} of the ${parts.length} parts of this table are paid. This pays the rest.`
+    this.#render(top, list, notes,
+      isPayee(key) && !ownRequest && sentence("This pays your own address."), ...others.map(other => notice(other, true)), repeat,
+      (isBegun || own.length > 0) && warning("begun", own.length > 0 ? "This pays only the rows of the table that are not paid."
         : "This payment was begun, and is not decided. If you pay now, it is still paid only once."),
       make("form", { onsubmit }, password && make("label", null, "Password of your key", password), problem, lack, button), less,
       isBegun && paidParts === 0 && action("cancel-order", "Cancel the payment", () => begin(true)),
@@ -314,29 +408,38 @@ export class Checkout {
   /**
    * Shows a payment until it is decided.
    * @param {Wanted} wanted
-   * @param {{ signer?: Signer, cancels?: boolean }} task Without a signer, it only follows what the nodes have.
-   * @param {(paid: Paid) => Promise<void>} showOther Shows a final payment that this screen has not signed.
+   * @param {object} task
+   * @param {Signer} [task.signer] Without one, it only follows what the nodes have.
+   * @param {boolean} [task.cancels]
+   * @param {boolean} [task.isEarlier] Whether a payment that this screen has not signed is no news of this browser.
    */
-  async #run(wanted, { signer, cancels }, showOther = paid => this.#showPaid(paid, true)) {
-    const { order, amount } = wanted, signal = this.close(), run = { ...wanted, isSent: isSent(wanted) };
+  async #run(wanted, { signer, cancels, isEarlier = true }) {
+    const { id, order, amount } = wanted, signal = this.close(), run = { ...wanted, isSent: isSent(wanted) };
+    const figure = () => amount > 0 && largeAmount(amount);
+
+    /** @type {import("./marks.js").Payee[]} */
+    let final = [];
     let shown = "";
     const keep = () => history.replaceState(run, "", urlWith(fragmentOf(run)));   // a reload shows this payment, not the request
     const onSending = () => {
       run.isSent = true;
-      remember(run);
+      if (!cancels) remember(run);
       keep();
     };
 
     /** @type {NonNullable<import("./order.js").Means["report"]>} */
-    const report = (progress, reason) => {
-      run.isSent ||= progress === "pending" || progress === "in_block";
-      if (signal.aborted || shown === progress) return;
-      shown = progress;
+    const report = (progress, reason, paid = [], paidParts = 0) => {
+      run.isSent ||= ["pending", "in_block", "underpaid"].includes(progress);
+      if (signal.aborted || shown === `${progress} ${paid.length}`) return;
+      [shown, final] = [`${progress} ${paid.length}`, [...paid]];
       const [tone, headline, words] = Steps[progress];
+      const raise = () => this.#ask(run, undefined, { paidParts }).catch(failure => this.#showEnd(run, undefined, failure.message, paid));
       this.#render(cancels
-        ? verdict(tone, "Cancelling…", largeAmount(amount), sentence("The network decides between the payment and its cancellation."))
-        : verdict(tone, signer || progress !== "sending" ? headline : "Checking…", largeAmount(amount), sentence(words)),
-      ticket(whom(order.payees)), !cancels && action("cancel-order", "Cancel the payment", () => this.#cancelOrder(run, signer)),
+        ? verdict(tone, "Cancelling…", figure(), sentence(CancellingWords[progress] ?? words))
+        : verdict(tone, signer || progress !== "sending" ? headline : "Checking…", figure(), sentence(words)),
+      ticket([...whom(order.payees), ...progressOf(id, paid)]),
+      !cancels && progress === "underpaid" && action("raise", "Pay the present fee", raise, "primary"),
+      !cancels && action("cancel-order", paid.length > 0 ? "Cancel the rest" : "Cancel the payment", () => this.#cancelOrder(run, signer)),
       make("a", { id: "leave", className: "button quiet", href: exitUrl() }, "Leave this page"),
       progress === "delayed" && make("details", { id: "refusal" }, make("summary", null, "Details for the network's operator"),
         make("p", { className: "note whole" }, reason)));
@@ -344,17 +447,22 @@ export class Checkout {
     if (signer && !("hex" in run)) keep();
     report("sending");
     try {
-      const { outcome, claim, paidParts, isSignedHere } = await decide(run, { signer, cancels, signal, onSending, report });
-      const paid = outcome === "paid" && await describe(run, claim);
+      const { outcome, claim, paid: payees = [], isSignedHere } = await decide(run, { signer, cancels, signal, onSending, report });
+      final = payees;
       if (signal.aborted) return;
-      if (paid) await (isSignedHere || cancels ? this.#showPaid(paid, false, cancels) : showOther(paid));
-      else if (outcome === "open") await ("hex" in run ? this.open(order) : this.#ask(run, undefined, undefined, paidParts));
+      const isBefore = isEarlier && !isSignedHere && !cancels;
+      if (order.isTable && !("hex" in run)) this.#insist(() => this.#showTable(tableOf(run), undefined, isBefore ? undefined : "You paid"));
+      else if (outcome === "paid") this.#insist(async () => {
+        const paid = await describe(run, claim);
+        if (!signal.aborted) await this.#showPaid(paid, isBefore, cancels);
+      });
+      else if (outcome === "open") this.#insist(() => "hex" in run ? this.open(order) : this.#ask(run));
       else if (outcome === "cancelled") this.#showEnd(run, "Cancelled", "Nothing was paid, and this payment can never be made.");
       else this.#showEnd(run, "Not paid", isRefund(order) ? "Another refund of this payment came first." : "Its id has another order.");
     } catch (failure) {
       if (signal.aborted) return;
       if (failure instanceof NotPaid) forgetOrder(run);
-      this.#showEnd(run, failure instanceof NotPaid ? "Not paid" : undefined, /** @type {Error} */ (failure).message);
+      this.#showEnd(run, failure instanceof NotPaid ? "Not paid" : undefined, /** @type {Error} */ (failure).message, final);
     }
   }
 
@@ -372,7 +480,7 @@ export class Checkout {
         .then(signer => this.#run(wanted, { signer, cancels: true }), failure => problem.textContent = failure.message);
     };
     this.close();
-    this.#render(heading("Cancel the payment", largeAmount(wanted.amount)),
+    this.#render(heading("Cancel the payment", wanted.amount > 0 && largeAmount(wanted.amount)),
       make("form", { onsubmit }, make("label", null, "Password of your key", password), problem,
         make("button", { id: "cancel-order", className: "primary" }, "Cancel the payment")), this.#cancelButton("Leave this page"));
   }
@@ -381,14 +489,45 @@ export class Checkout {
    * @param {Wanted} wanted
    * @param {string | undefined} headline None while the payment can still be made.
    * @param {string} reason
+   * @param {import("./marks.js").Payee[]} paid The payees of the final parts.
    */
-  #showEnd(wanted, headline, reason) {
-    const { order, amount } = wanted, why = sentence(reason);
-    const retry = () => headline ? this.open(order).catch(again => why.textContent = again.message) : this.resume(wanted);
+  #showEnd(wanted, headline, reason, paid = []) {
+    const { id, order, amount } = wanted, why = sentence(reason);
+    const retry = () => headline ? this.open(order.table ?? order).catch(again => why.textContent = again.message) : this.resume(wanted);
     this.close();
-    this.#render(verdict(headline ? "undone" : "unsure", headline ?? "Not decided yet", largeAmount(amount), why),
-      ticket(whom(order.payees)), action("retry", headline === "Cancelled" ? "Pay after all" : "Try again", retry, "primary"),
+    this.#render(verdict(headline ? "undone" : "unsure", headline ?? "Not decided yet", amount > 0 && largeAmount(amount), why),
+      ticket([...whom(order.payees), ...progressOf(id, paid)]),
+      action("retry", headline === "Cancelled" ? "Pay after all" : "Try again", retry, "primary"),
       !headline && action("cancel-order", "Cancel the payment", () => this.#cancelOrder(wanted)), this.#cancelButton("Leave this page"));
+  }
+
+  /**
+   * Shows payments with other ids that pay the same payees for the same thing, in place of a button that would pay them again.
+   * @param {Wanted} wanted
+   * @param {Child} notes
+   * @param {Earlier[]} earlier
+   */
+  async #showEarlier({ payer, order }, notes, earlier) {
+    const top = make("div", { className: "steps" }), problem = fault(), signal = this.close();
+    const txids = new Set(earlier.map(one => one.txid));
+    const draw = (/** @type {Earlier[]} */ now) => {
+      const told = [largeAmount(sumOf(now)), sentence(`You ${describeEarlier(now)}.`)];
+      const links = now.slice(0, MaxLinked).map(({ txid }) => /** @type {[string, Child]} */ (["Payment", transactionLink(txid)]));
+      replace(top, [
+        now.length === 0 ? verdict("unsure", "Not known", sentence("This node no longer has your payment. Another node may have it."))
+        : now.every(one => one.isFinal) ? verdict("sent", "You paid before", ...told) : verdict("pending", "Not final yet", ...told),
+        ticket([...whom(order.payees), ...links]),
+      ]);
+    };
+    const again = () => this.open(order.table ?? order, notes, true).catch(failure => problem.textContent = failure.message);
+    draw(earlier);
+    this.#render(top, make("a", { id: "done", className: "button primary", href: exitUrl() }, "Done"),
+      action("again", order.isTable ? "Check the table again" : "Pay more", again), problem);
+    if (earlier.every(one => one.isFinal)) return;
+    this.#follow(async () => {
+      const listed = [...new Set((await findEarlier(payer, order.payees)).flat())].filter(one => txids.has(one.txid));
+      if (!signal.aborted) draw([...listed, ...earlier.filter(one => one.isFinal && !listed.some(({ txid }) => txid === one.txid))]);
+    });
   }
 
   /**
@@ -402,7 +541,7 @@ export class Checkout {
     const words = isTooLate ? "It was too late to cancel. The payment is final." : "It is final. The payee sees it on their own screen.";
     const draw = (/** @type {number} */ back) => replace(top, [back >= amount
       ? verdict("refunded", "Refunded", largeAmount(amount), sentence("The payment was sent back to you."))
-      : verdict("sent", isEarlier ? "You paid before" : "You paid", largeAmount(amount),
+      : verdict("sent", `You ${isRefund(order) ? "refunded" : "paid"}${isEarlier ? " before" : ""}`, largeAmount(amount),
         sentence(back > 0 ? `${price(back)} of it was sent back to you.` : words))]);
     draw(await sumRefunds(paid).catch(() => 0));
     if (signal.aborted) return;
@@ -410,14 +549,8 @@ export class Checkout {
     this.#render(top,
       ticket([...whom(order.payees), ["Fee", fee > 0 && price(fee)], ["Time", timeOf(paid)], ["Payment", transactionLink(txid)]]),
       make("a", { id: "done", className: "button primary", href: exitUrl() }, "Done"), receiptButton(txid),
-      isEarlier && action("again", "Pay this again", again), isEarlier && problem,
+      ...isEarlier && !isRefund(order) && !order.isTable ? [action("again", "Pay this again", again), problem] : [],
       !("hex" in paid) && make("p", { id: "order-id", className: "note whole" }, `Order id: ${id}`));
     this.#follow(async () => draw(await sumRefunds(paid)));
   }
 }
-
-/** @param {Order} order */
-const listPayees = ({ payees }) => make("ol", { className: "payees", tabIndex: 0, "aria-label": "Payees" },
-  payees.slice(0, MaxListed).map(({ address, amount, reference }) =>
-    make("li", null, party(address), make("span", { className: "amount" }, price(amount)), quoted(reference))),
-  payees.length > MaxListed && make("li", null, `and ${number(payees.length - MaxListed)} more`));

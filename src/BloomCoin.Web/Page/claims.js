@@ -1,10 +1,11 @@
 // Asks the node which transactions have the ids of a key (spec/payments 4).
-import { get, getCurrent } from "./api.js";
+import { getCurrent } from "./api.js";
 import { nameOf, repeated } from "./marks.js";
+import { findInherited, recordName } from "./predecessors.js";
 
 /**
  * @typedef {{ height: number, time: string, confirmations?: { final?: boolean } }} Block
- * @typedef {{ name: string, digest: string, txid: string, block?: Block }} Claim Without a block, it is pending.
+ * @typedef {{ name: string, digest: string, txid: string, block?: Block, fee?: number }} Claim It has a fee while it is in no block.
  *
  * @typedef {object} Funds The answer of GET /addresses/{address}/available, with the claims of the key and of its predecessors.
  * @property {Claim[]} claims
@@ -14,44 +15,28 @@ import { nameOf, repeated } from "./marks.js";
  * @property {number} fee_rate
  * @property {{ output: string }[]} outputs
  * @property {boolean} [must_wait]
+ * @property {import("./signers.js").Signers} [signers]
  * @property {boolean} isBehind
  * @property {boolean} mayPay
  */
 
-/** The most keys whose ids are looked up, and the most ids in one request. */
-const MaxKeys = 16, MaxNames = 80;
-
-/** @param {number} count Returns the names under which a key records the keys that it has replaced. */
-const listRecords = count => Promise.all(Array.from({ length: count }, (_, at) => nameOf(`bloom: predecessor ${at + 1}`)));
+/** The most ids in one request. */
+export const MaxNames = 80;
 
 /**
  * Returns the funds of a key, and its claims with some names, from one state of a node.
  * @param {string} payer
  * @param {string[]} names
  * @param {(funds: Funds) => boolean} [isGood] Any other answer is read again, because a node may be behind.
- * @param {Set<string>} keys Those that were looked up.
  * @returns {Promise<Funds>}
  */
-export async function lookUp(payer, names, isGood = () => true, keys = new Set([payer])) {
-  const read = async (/** @type {string[]} */ records) => {
-    const path = `addresses/${payer}/available?names=${[...names, ...records]}`;
+export async function lookUp(payer, names, isGood = () => true) {
+  const record = await recordName(1), path = `addresses/${payer}/available?names=${[...names, record]}`;
 
-    /** @type {Funds | undefined} */
-    const funds = (await getCurrent(path, one => one.claims && isGood(one))).find(one => one.claims);
-    if (!funds) throw new Error("This node is too old to say whether a payment was made.");
-    return { funds, found: funds.claims.filter(claim => records.includes(claim.name)) };
-  };
-  const first = await read(await listRecords(1));
-  const { funds, found } = first.found.length > 0 ? await read(await listRecords(MaxKeys)) : first;
-  for (const { txid, block } of found) {
-    const { address } = (await get(`transactions/${txid}`)).transaction.outputs[1];
-    if (keys.has(address) || keys.size === MaxKeys) continue;
-    const isNewEnough = (/** @type {Funds} */ one) => one.height >= (block?.height ?? 0);
-    const earlier = await lookUp(address, names, isNewEnough, keys.add(address));
-    if (!isNewEnough(earlier)) throw new Error("The node is behind.");
-    funds.claims.push(...earlier.claims);
-  }
-
+  /** @type {Funds | undefined} */
+  const funds = (await getCurrent(path, one => one.claims && isGood(one))).find(one => one.claims);
+  if (!funds) throw new Error("This node is too old to say whether a payment was made.");
+  if (funds.claims.some(claim => claim.name === record)) funds.claims.push(...await findInherited(payer, names, funds.height));
   return funds;
 }
 

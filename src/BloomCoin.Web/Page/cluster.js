@@ -11,7 +11,7 @@ import { Wires } from "./wires.js";
  * @typedef {{ working_height?: number, coherence?: number, merged_at?: string, contributors: number, contributions: Contribution[] }} Merge
  */
 
-/** How long a silo that has left stays in the picture, in milliseconds. */
+/** How long a silo that has left stays in the picture, in milliseconds. A lost one stays as long as the node lists it. */
 const GoneShown = 20_000;
 
 /** How long a grain that has come to a silo stands out, in milliseconds. */
@@ -28,17 +28,22 @@ const SingleGrains = ["Chain", "Mempool", "Miner", "Sync", "BanList", "AddressBo
 /** @type {Map<string, { silo: Silo, goneAt?: number, arrivals: Map<string, number> }>} */
 const known = new Map();
 
+/** @type {string[]} The silos that were lost, and that are neither back nor replaced. */
+let lost = [];
+
 /** @type {Merge} */
 let merge = { contributors: 0, contributions: [] };
 
 const section = /** @type {HTMLElement} */ (element("cluster")), wires = new Wires(/** @type {Element} */ (element("wires")));
 
-/** @param {{ silos?: Silo[] }} cluster Has no silos if the node could not list them. */
-export function showSilos({ silos }) {
+/** @param {{ silos?: Silo[], lost?: string[] }} cluster Has no silos if the node could not list them. */
+export function showSilos({ silos, lost: names = [] }) {
+  lost = names;
+  if (lost.length > 0) section.hidden = false;
   text("cluster-note", silos
     ? "To its peers this is one node. Gateways hold the connections and verify phases; grains on compute silos hold the state."
     : "The silos do not answer. This is what was known last.");
-  if (!silos) return;
+  if (!silos) return draw();
   const now = Date.now(), isFirst = known.size === 0;
   for (const [name, entry] of known) {
     if (!silos.some(silo => silo.name === name)) entry.goneAt ??= now;
@@ -75,6 +80,11 @@ function draw() {
   replace(element("senders"), [...senders.map(sender => sender.card), everybody]);
   patch(element("gateways"), gateways.map(silo => siloCard(silo, peers)));
   patch(element("compute"), silos.filter(silo => !silo.is_gateway).map(silo => siloCard(silo, peers)));
+
+  // A page that was opened after a loss does not know the silo's role.
+  const unseen = lost.filter(name => !known.has(name)), apart = /** @type {HTMLElement} */ (element("lost"));
+  patch(apart, unseen.map(name => siloCard({ name, is_gateway: false }, peers)));
+  /** @type {HTMLElement} */ (apart.parentElement).hidden = unseen.length === 0;
   replace(element("merged"), [result]);
   const drawn = /** @type {NodeListOf<HTMLElement>} */ (section.querySelectorAll(".silo"));
   const cards = new Map([...drawn].map(card => [card.dataset.silo, card]));
@@ -92,7 +102,7 @@ function draw() {
 
 /** @param {Silo} silo */
 function isGone(silo) {
-  return known.get(silo.name)?.goneAt !== undefined;
+  return known.get(silo.name)?.goneAt !== undefined || lost.includes(silo.name);
 }
 
 /** @param {Silo} silo */
@@ -106,11 +116,14 @@ function stateOf(silo) {
  */
 export function namesOf(state) {
   forgetGone();
-  return [...known.values()].filter(({ silo }) => stateOf(silo) === state).map(({ silo }) => silo.name);
+  return [...known.values()].filter(({ silo, goneAt }) => stateOf(silo) === state && !isLongAgo(goneAt)).map(({ silo }) => silo.name);
 }
 
+/** @param {number} [goneAt] */
+const isLongAgo = goneAt => goneAt !== undefined && Date.now() - goneAt > GoneShown;
+
 function forgetGone() {
-  for (const [name, { goneAt }] of known) if (goneAt !== undefined && Date.now() - goneAt > GoneShown) known.delete(name);
+  for (const [name, { goneAt }] of known) if (isLongAgo(goneAt) && !lost.includes(name)) known.delete(name);
 }
 
 /**
@@ -119,10 +132,11 @@ function forgetGone() {
  * @returns {HTMLElement}
  */
 function siloCard(silo, peers) {
-  const state = stateOf(silo), isUp = state === "up";
-  return make("li", { className: "box silo", "data-silo": silo.name, "data-state": state },
+  const state = stateOf(silo), isUp = state === "up", isLost = lost.includes(silo.name);
+  return make("li", { className: "box silo", "data-silo": silo.name, "data-state": state, "data-lost": isLost || undefined },
     make("b", null, silo.name),
-    !isUp && make("span", { className: "note" }, state === "gone" ? "has left the cluster" : "does not answer"),
+    !isUp && make("span", { className: "note" },
+      isLost ? "is lost, and not replaced" : state === "gone" ? "has left the cluster" : "does not answer"),
     isUp && silo.is_gateway && [
       make("span", { className: "count" }, silo.peers === undefined ? "peers unknown" : counted(silo.peers, "peer")),
       bar((silo.peers ?? 0) / Math.max(1, peers)),

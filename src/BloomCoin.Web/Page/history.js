@@ -9,10 +9,10 @@ import { getCurrent } from "./api.js";
  * @param {(row: Row) => boolean} isOldEnough
  * @returns {Promise<Row[]>}
  */
-export async function readHistory(address, isOldEnough) {
+export async function readHistory(address, isOldEnough, pageSize = 100) {
   /** @type {Map<string, Row>} */
   const rows = new Map();
-  for (let next = `addresses/${address}/history?limit=100`; next;) {
+  for (let next = `addresses/${address}/history?limit=${pageSize}`; next;) {
     const [page] = await getCurrent(next, () => true);
     for (const row of page.transactions) rows.set(row.txid, row);
     next = page.transactions.some(isOldEnough) ? undefined : page.next;

@@ -3,7 +3,7 @@ import { make, replace } from "./dom.js";
 import { fromFile, isEncrypted, newKey, save, textOf } from "./keys.js";
 import { fault, sentence } from "./screen.js";
 
-/** @typedef {{ address: string, file: string }} Key */
+/** @typedef {{ address: string, publicKey: string, file: string }} Key */
 
 /** @param {string} id */
 export const passwordInput = id => make("input", { type: "password", id, required: true, autocomplete: "off" });
@@ -13,13 +13,13 @@ export const passwordInput = id => make("input", { type: "password", id, require
  * @param {Key} key
  * @param {object} [properties]
  */
-export const saveKeyButton = (key, properties) => make("a", {
+export const saveKeyButton = (key, properties, label = "Save the key as a file") => make("a", {
   id: "save",
   className: "button",
   href: URL.createObjectURL(new Blob([key.file], { type: "text/plain" })),
-  download: `bloom-${key.address.slice(0, 8)}.key`,
+  download: `bloom-${key.address.slice(0, 8)}${key.publicKey === key.address ? "" : `-${key.publicKey.slice(0, 8)}`}.key`,
   ...properties,
-}, "Save the key as a file");
+}, label);
 
 /**
  * Returns the steps to a key. After the last one the page loads again, at the same URL, so a payment link is not lost.

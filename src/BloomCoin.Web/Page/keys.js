@@ -19,21 +19,24 @@ export async function obstacle() {
   }
 }
 
-export const newKey = () => fromSeed(crypto.getRandomValues(new Uint8Array(SeedLength)));
+// A key signs for its own address, unless it is given another one.
+export const newKey = address => fromSeed(crypto.getRandomValues(new Uint8Array(SeedLength)), address);
 
 // Everybody has the devnet's only sealer key, which owns all its rewards (spec/networks 1.4).
 export const devnetKey = async () => fromSeed(new Uint8Array(await crypto.subtle.digest("SHA-256", new TextEncoder().encode("BloomCoin devnet"))));
 
-export const fromSeed = seed => fromPkcs8(new Uint8Array([...Pkcs8, ...seed]));
+export const fromSeed = (seed, address) => fromPkcs8(new Uint8Array([...Pkcs8, ...seed]), address);
 
-async function fromPkcs8(bytes) {
+async function fromPkcs8(bytes, named) {
   const key = await crypto.subtle.importKey("pkcs8", bytes, "Ed25519", true, ["sign"]).catch(() => {
     throw new Error("This is not an Ed25519 key.");   // the browser's own error has no message
   });
-  const { x, d } = await crypto.subtle.exportKey("jwk", key), [address, seed] = [x, d].map(part => toHex(fromBase64(part)));
+  const { x, d } = await crypto.subtle.exportKey("jwk", key), [publicKey, seed] = [x, d].map(part => toHex(fromBase64(part)));
+  const address = named ?? publicKey, keyLine = address === publicKey ? "" : `key ${publicKey}\n`;
   return {
     address,
-    file: `# BloomCoin key: anyone who has the seed can spend what the address owns\naddress ${address}\nseed ${seed}\n`,
+    publicKey,
+    file: `# BloomCoin key: anyone who has the seed can spend what the address owns\naddress ${address}\n${keyLine}seed ${seed}\n`,
     sign: async bytes => new Uint8Array(await crypto.subtle.sign("Ed25519", key, bytes)),
   };
 }
@@ -54,28 +57,38 @@ export const isEncrypted = text => text.includes("BEGIN ENCRYPTED PRIVATE KEY");
 
 // Reads the text of a key file, also one that openssl has made. Throws an error that says what is wrong with it.
 export async function fromFile(text, password) {
-  const address = lineOf(text, "address"), pem = /-----BEGIN (ENCRYPTED )?PRIVATE KEY-----([^-]+)-----END/.exec(text);
+  const { address, publicKey } = namesIn(text), pem = /-----BEGIN (ENCRYPTED )?PRIVATE KEY-----([^-]+)-----END/.exec(text);
+  if (/^[ \t]*key\b/m.test(text) && !(address && lineOf(text, "key")))
+    throw new Error('A file with a line "key" needs one such line and one line "address", each with 64 hexadecimal digits.');
+  const open = bytes => fromPkcs8(bytes, address);
   if (pem) {
-    const bytes = fromBase64(pem[2]), key = await (pem[1] ? decrypt(bytes, password, fromPkcs8) : fromPkcs8(bytes));
-    if (address && key.address !== address) throw new Error("The key in this file does not belong to its address.");
-    return pem[1] ? locked(key.address, address ? text : `address ${key.address}\n${text}`) : key;
+    const bytes = fromBase64(pem[2]), key = await (pem[1] ? decrypt(bytes, password, open) : open(bytes));
+    if (address && key.publicKey !== publicKey) throw new Error("The key in this file does not belong to its address.");
+    return pem[1] ? locked(address ? text : `address ${key.address}\n${text}`) : key;
   }
 
   const seed = lineOf(text, "seed"), missing = !seed ? "seed" : !address ? "address" : undefined;
   if (missing) throw new Error(`This is not a key file: it has no line "${missing}" with 64 hexadecimal digits.`);
-  const key = await fromSeed(fromHex(seed));
-  if (key.address !== address) throw new Error("The seed in this file does not belong to its address.");
+  const key = await fromSeed(fromHex(seed), address);
+  if (key.publicKey !== publicKey) throw new Error("The seed in this file does not belong to its address.");
   return key;
 }
 
-const locked = (address, file) => ({
-  address,
+// Returns the address for which the key of a file signs, and its public key.
+const namesIn = text => ({ address: lineOf(text, "address"), publicKey: lineOf(text, "key") ?? lineOf(text, "address") });
+
+const locked = file => ({
+  ...namesIn(file),
   file,
-  unlock: password => decrypt(fromBase64(/KEY-----([^-]+)-----END/.exec(file)[1]), password, fromPkcs8),
+  unlock: password =>
+    decrypt(fromBase64(/KEY-----([^-]+)-----END/.exec(file)[1]), password, bytes => fromPkcs8(bytes, lineOf(file, "address"))),
 });
 
 // Another tab may have stored another key since this one was drawn. That key may be the only way to its coins, so it stays.
-const hasOtherKey = key => (lineOf(localStorage.getItem(Stored) ?? "", "address") ?? key.address) !== key.address;
+function hasOtherKey(key) {
+  const { address = key.address, publicKey = key.publicKey } = namesIn(localStorage.getItem(Stored) ?? "");
+  return address !== key.address || publicKey !== key.publicKey;
+}
 
 // Returns false if the browser has another key.
 export function save(key) {
@@ -84,11 +97,14 @@ export function save(key) {
   return true;
 }
 
+// Puts the text of a key file in the place of a key.
+export const replaceStored = (key, file) => save({ ...key, file });
+
 export function forget(key) {
   if (!hasOtherKey(key)) localStorage.removeItem(Stored);
 }
 
 export async function load() {
   const text = localStorage.getItem(Stored);
-  return text === null ? undefined : isEncrypted(text) ? locked(lineOf(text, "address"), text) : fromFile(text);
+  return text === null ? undefined : isEncrypted(text) ? locked(text) : fromFile(text);
 }

@@ -160,9 +160,9 @@ async function isLost(hex, ancestors) {
  */
 async function spendCoinsOf(hex, signer) {
   try {
-    const rival = sweepOf(spentBy(fromHex(hex)), await get(`addresses/${signer.address}/available`), signer.address);
+    const funds = await get(`addresses/${signer.address}/available`), rival = sweepOf(spentBy(fromHex(hex)), funds, signer.address);
     if (!rival) return false;
-    await post("transactions", { hex: (await sign(rival, signer)).hex });
+    await post("transactions", { hex: (await sign(rival, signer, funds.signers)).hex });
   } catch {
     // The next round tries again.
   }

@@ -3,6 +3,7 @@
 import { get, post } from "./api.js";
 import { orderOf } from "./checkout.js";
 import { make, replace } from "./dom.js";
+import { parseId } from "./marks.js";
 import { fault } from "./screen.js";
 import { coins, parseAmount, symbol } from "./values.js";
 
@@ -38,7 +39,8 @@ export function paying(checkOut) {
     const asked = await read();
     if (isAll && asked.amount !== undefined) throw new Error("The link asks for an amount of its own.");
     const typed = await read({ amount: isAll ? coins(1) : parseAmount(amount.value), reference: reference.value });
-    return { ...orderOf(typed, asked), isAll };
+    const query = new URLSearchParams(/^[^#]*?\?([^#]*)#/.exec(to.value)?.[1]);   // of a pasted link to the checkout
+    return { ...orderOf(typed, asked, name => query.get(name)), isAll };
   };
   return make("section", null, make("h2", null, "Pay"),
     make("form", { id: "pay", onsubmit: submitting(result, async () => checkOut(await readOrder())) },
@@ -51,9 +53,10 @@ export function paying(checkOut) {
 
 function payingMany(checkOut) {
   const table = make("textarea", { id: "payees", rows: 5, required: true, spellcheck: false, placeholder: "address\tamount\treference" });
+  const name = make("input", { id: "table-name", autocomplete: "off", autocapitalize: "off", placeholder: "Salaries 2027-01" });
   const fields = ["address-column", "amount-column", "ignored-columns"].map(id => make("input", { id, autocomplete: "off" }));
   const choice = make("div", { id: "columns", className: "beside", hidden: true },
-    ["Column of addresses", "Column of amounts", "Columns to ignore"].map((name, i) => make("label", null, name, fields[i])));
+    ["Column of addresses", "Column of amounts", "Columns to ignore"].map((label, i) => make("label", null, label, fields[i])));
   const request = () => {
     const [address, amount, ignored] = fields.map(field => field.value.trim() || undefined);
     return { table: table.value, address_column: address, amount_column: amount, ignored_columns: ignored?.split(/\s*,\s*/) };
@@ -66,7 +69,7 @@ function payingMany(checkOut) {
     if (JSON.stringify(sent) !== JSON.stringify(request())) return;
     if (faults.length > 0) choice.hidden = false;
     if (faults.length > 0) return replace(result, faults.map(fault));
-    await checkOut({ payees, outputs, isTable: true }, make("ul", { className: "plain notes" },
+    await checkOut({ payees, outputs, isTable: true, id: parseId(name.value) }, make("ul", { className: "plain notes" },
       columns && make("li", null, `Read: ${columns}`),
       ignored.map(line => make("li", { className: "warning" }, "Ignored: ", make("bdi", null, line))),
       repeated.map(line => make("li", { className: "warning" }, `Check: ${line}`))));
@@ -74,6 +77,7 @@ function payingMany(checkOut) {
   return make("details", null, make("summary", null, "Pay several at once"),
     make("form", { id: "pay-many", onsubmit: submitting(result, check) },
       make("label", null, "Copy the cells of a spreadsheet, with the columns address, amount and reference", table),
+      make("label", null, "A name for this payment. Each name is paid once.", name),
       choice, make("button", null, "Check")),
     result);
 }

@@ -1,5 +1,6 @@
 // Builds and signs payments as the bloom command does (spec/chain 4).
 import { fromHex, toHex } from "./bytes.js";
+import { label } from "./signers.js";
 import { price, UnitsPerBloom } from "./values.js";
 
 const FixedLength = 16, InputLength = 100, OutputLength = 40, SignatureLength = 64;
@@ -105,18 +106,30 @@ export function quote(order, funds, from, mark = "") {
   return { amount, fee: 0n, isShort: true, fault: fault.filter(Boolean).join(" ") };
 }
 
-// Returns an order of one payee with the highest amount that leaves the fee, if only the fee is missing.
-export function lessTheFee(order, funds, from) {
+// Returns a marked payment with at least some fee, in place of a pending one. It spends that one's coins again, which on a network without
+// the rule of claims is what keeps both from being paid. It spends no pending coin beside them, because that could be the other's change.
+export function replacementOf({ inputs }, least, order, funds, from, mark) {
+  const { outputs, must_spend: named, fee_rate: rate } = funds;
+  const reused = inputs.filter(input => input.address === from).map(({ output, amount }) => coinOf({ output, amount }));
+  if (reused.length === 0) return undefined;
+  const required = named && !reused.some(coin => nameOf(coin) === named.output) ? [coinOf(named), ...reused] : reused;
+  const paid = [{ address: mark, amount: 0 }, ...order.outputs], shortest = Number(feeFor(1, required.length, paid.length));
+  return choose(outputs.filter(coin => !coin.pending).map(coinOf), paid, from, Math.max(rate, Math.ceil(least / shortest)), required);
+}
+
+// Returns an order of one payee with the highest amount that leaves the fee, if only fees are missing: its own, and some that were paid.
+export function lessTheFee(order, funds, from, paidFees) {
   const { payment } = plan({ ...order, isAll: true }, funds, from, ""), [first, ...texts] = order.outputs;
-  if (!payment || funds.available < first.amount) return undefined;
+  if (!payment || funds.available < first.amount - paidFees) return undefined;
   const amount = Number(payment.amount);
   return { ...order, payees: [{ ...order.payees[0], amount }], outputs: [{ ...first, amount }, ...texts] };
 }
 
-// Returns the signed transaction as hexadecimal digits, and its txid. All inputs belong to the key, and so have the same signature.
-export async function sign(payment, key) {
+// Returns the signed transaction as hexadecimal digits, and its txid. All inputs belong to one address, and so have the same signature.
+export async function sign(payment, key, signers) {
   const unsigned = write(payment, []), hash = bytes => crypto.subtle.digest("SHA-256", bytes);
-  return { hex: toHex(write(payment, await key.sign(unsigned))), txid: toHex(new Uint8Array(await hash(await hash(unsigned)))) };
+  const signature = label(await key.sign(unsigned), key, signers);
+  return { hex: toHex(write(payment, signature)), txid: toHex(new Uint8Array(await hash(await hash(unsigned)))) };
 }
 
 // Returns the outputs that a signed transaction spends, as txid:index.

@@ -1,28 +1,32 @@
 // Reads from the history what has been refunded of a payment (spec/payments 4, Refunds).
 import { readHistory } from "./history.js";
 import { isRefund } from "./marks.js";
-import { refundedOf, refundReference } from "./tally.js";
+import { refundedOf, refundFeesOf, refundReference } from "./tally.js";
 import { price } from "./values.js";
 
 /** @typedef {import("./marks.js").Order} Order */
 
 /**
- * Returns why an order is a refund that is not due. A refund that the history lacks takes this one's id, so that only one is paid.
+ * Returns why an order is a refund that is not due, or else what the earlier refunds of its sale have cost. A refund that the history
+ * lacks takes this one's id, so that only one is paid.
  * @param {string} payer
  * @param {Order} order
  * @param {string[]} earlier The txids of the refunds that have the earlier ids.
+ * @returns {Promise<{ fault?: string, fees?: number }>}
  */
-export async function findRefundFault(payer, order, earlier) {
-  if (!isRefund(order)) return undefined;
+export async function checkRefund(payer, order, earlier) {
+  if (!isRefund(order)) return {};
   const [{ amount, reference }] = order.payees;
   const paymentIn = (/** @type {import("./tally.js").Row} */ row) =>
     row.sent === 0 ? row.payments?.find(({ output }) => refundReference(output) === reference) : undefined;
   const rows = await readHistory(payer, row => paymentIn(row) !== undefined), paid = rows.map(paymentIn).find(Boolean);
-  if (!paid) return "This refunds a payment that your key has not received, as far as this node knows.";
-  if (!earlier.every(txid => rows.some(row => row.txid === txid))) return "This node lacks an earlier refund. Reload the page.";
+  if (!paid) return { fault: "This refunds a payment that your key has not received, as far as this node knows." };
+  if (!earlier.every(txid => rows.some(row => row.txid === txid)))
+    return { fault: "This node lacks an earlier refund. Reload the page." };
   const refunded = refundedOf(rows, paid.output);
   return order.isAll || refunded + amount > paid.amount || refunded !== (order.refundedBefore ?? refunded)
-    ? `${price(refunded)} of this payment of ${price(paid.amount)} is refunded by now. Go back to see what is left.` : undefined;
+    ? { fault: `${price(refunded)} of this payment of ${price(paid.amount)} is refunded by now. Go back to see what is left.` }
+    : { fees: refundFeesOf(rows, paid.output) };
 }
 
 /**

@@ -8,7 +8,7 @@
  * @property {string} [payer] Missing if several addresses paid together.
  * @property {number} [refunded] The units that the till's key has sent back, final or not.
  * @property {number} [refundedFinally] Those of them that are final.
- * @property {number} [refundFees] What sending them has cost. A key that has nothing else takes that from the refund.
+ * @property {number} [refundFees] What all refunds of its sale have cost. A key that has nothing else takes that from the refund.
  *
  * @typedef {object} Row A transaction of the history, as the API describes it.
  * @property {string} txid
@@ -22,7 +22,8 @@
  * @property {boolean} [and_others]
  * @property {{ output: string, to: string, amount: number, reference?: string }[]} [payments]
  *
- * @typedef {"waiting" | "pending" | "short" | "paid" | "over" | "twice" | "undone" | "refunding" | "refunded"} Outcome
+ * @typedef {"waiting" | "pending" | "short" | "paid" | "over" | "twice" | "undone" | "refunding" | "refunded_part"
+ *   | "refunded"} Outcome
  */
 
 /**
@@ -40,11 +41,18 @@ export const refundedOf = (rows, output) => rows.filter(row => row.sent > 0).fla
   .filter(payment => payment.reference === refundReference(output)).reduce((sum, payment) => sum + payment.amount, 0);
 
 /**
- * Returns the fees of the refunds of an output.
+ * Returns the fees of the refunds of a sale: of an output, and of the other payments with its reference.
  * @param {Row[]} rows
  * @param {string} output
  */
-export const refundFeesOf = (rows, output) => rows.reduce((sum, row) => sum + (refundedOf([row], output) > 0 ? row.fee ?? 0 : 0), 0);
+export function refundFeesOf(rows, output) {
+  const received = rows.filter(row => row.sent === 0).flatMap(row => row.payments ?? []);
+  const reference = received.find(one => one.output === output)?.reference;
+  const sale = reference ? received.filter(one => one.reference === reference).map(one => one.output) : [output];
+  const refunds = new Set(sale.map(refundReference));
+  return rows.filter(row => row.sent > 0 && row.payments?.some(one => refunds.has(one.reference ?? "")))
+    .reduce((sum, row) => sum + (row.fee ?? 0), 0);
+}
 
 /**
  * Returns the outputs that have exactly a reference, oldest first. One transaction can pay several requests.
@@ -65,7 +73,7 @@ export const findPayments = (rows, reference) => rows.toReversed().filter(row =>
   })));
 
 /** @param {Pick<Payment, "amount" | "refunded" | "refundFees">} payment */
-export const netOf = ({ amount, refunded = 0, refundFees = 0 }) => amount - refunded > refundFees ? amount - refunded : 0;
+export const netOf = ({ amount, refunded = 0, refundFees = 0 }) => refunded === 0 || amount - refunded > refundFees ? amount - refunded : 0;
 
 /** @param {Payment} payment */
 export const isRefunding = ({ refunded = 0, refundedFinally = 0 }) => refunded > refundedFinally;
@@ -87,8 +95,8 @@ export function tally(asked, payments) {
     : final > asked ? "over"
     : final === asked ? "paid"
     : final + coming >= asked ? "pending"
-    : final + coming > 0 ? "short"
     : inState("final").some(isRefunding) ? "refunding"
+    : final + coming > 0 ? (payments.some(payment => payment.refunded) ? "refunded_part" : "short")
     : inState("final").length > 0 ? "refunded"
     : payments.length > 0 ? "undone"
     : "waiting";

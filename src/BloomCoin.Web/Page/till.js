@@ -28,13 +28,14 @@ const Headlines = {
   twice: "Paid twice",
   undone: "Payment undone",
   refunding: "Refund not final yet",
+  refunded_part: "Partly refunded",
   refunded: "Refunded",
 };
 
 /** @type {Record<Payment["state"], string>} */
 const States = { pending: "pending", contested: "contested", in_block: "not final yet", final: "final", undone: "undone" };
 
-const Keys = ["1", "2", "3", "4", "5", "6", "7", "8", "9", ".", "0", "⌫"], MaxEarlier = 20, MaxCounted = 10;
+const Keys = ["1", "2", "3", "4", "5", "6", "7", "8", "9", ".", "0", "⌫"], MaxEarlier = 20, MaxCounted = 30;
 
 const Prompt = isSecureContext ? "Scan to pay" : "To pay";
 
@@ -49,6 +50,14 @@ export async function show() {
   if (named === "") throw new Error("The address of this till is empty.");
   const address = request?.address ?? (named ? (await get(`payment-request?to=${encodeURIComponent(named)}`)).address : own);
   replace(element("page"), [screen]);
+  if (location.hash && !request) {
+    replace(screen, [verdict("unsure", "Request not known", sentence("Only the browser that has made a request can show it. ",
+      "The payments for this one have a reference that ends with ", quoted(location.hash), ".")),
+    address && make("a", { className: "button", href: `address/${address}` }, "See the payments"),
+    make("a", { id: "next", className: "button primary", href: `till${location.search}` }, "New amount")]);
+    return;
+  }
+
   if (!address) {
     replace(screen, [make("h1", null, "Till"), reason ? sentence(reason) : keySetup("To take payments, you need a key.")]);
     return;
@@ -142,7 +151,7 @@ async function describe(request, canRefund) {
   // What is missing has the same reference, so that the parts add up.
   const query = new URLSearchParams({ to: address, amount: coins(Math.max(0, rest)), reference });
   const link = outcome === "short" ? (await get(`payment-request?${query}`)).link : request.link;
-  const counted = payments.filter(one => one.amount === rest && one.state !== "undone").map(one => one.output).slice(-MaxCounted);
+  const counted = payments.filter(one => one.state !== "undone").map(one => one.output).slice(-MaxCounted);
   const isContested = payments.some(payment => payment.state === "contested");
   const words = {
     waiting: "",
@@ -153,6 +162,7 @@ async function describe(request, canRefund) {
     twice: `You asked for ${price(amount)}.`,
     undone: "Nothing is paid. Ask for it again.",
     refunding: "The refund is on its way. Wait.",
+    refunded_part: `That was sent back. You still have ${price(final + coming)} of ${price(amount)}.`,
     refunded: "The payment was sent back.",
   }[outcome];
   const sentBack = payments.reduce((sum, payment) => sum + (payment.refunded ?? 0), 0), isBack = outcome.startsWith("refund");
@@ -161,7 +171,8 @@ async function describe(request, canRefund) {
   return [
     outcome === "waiting"
       ? make("div", { className: "asked", role: "status" }, make("h1", null, Prompt), largeAmount(amount))
-      : verdict(outcome === "refunding" ? "pending" : outcome, Headlines[outcome], !isOpen && largeAmount(figure), sentence(words)),
+      : verdict(outcome === "refunding" ? "pending" : outcome === "refunded_part" ? "refunded" : outcome, Headlines[outcome],
+        !isOpen && largeAmount(figure), sentence(words)),
     outcome !== "waiting" && isOpen && make("p", { className: "rest" }, `${Prompt} `, make("b", null, price(figure))),
     isOpen && paymentCode(link, counted),
     ticket([["For", quoted(reference)], ["To", isOpen && party(address)]]),

@@ -4,9 +4,9 @@ import { facts, title } from "./facts.js";
 import { isFinal } from "./final.js";
 import { getFromAny, lookUp, progressOf } from "./knowledge.js";
 import { on } from "./live.js";
-import { Cancelled } from "./marks.js";
+import { isCancellation, payeesOf, sumOf } from "./outputs.js";
 import { receiptButton } from "./screen.js";
-import { markOf, transactionCard } from "./transactions.js";
+import { recordOf, transactionCard } from "./transactions.js";
 import { ago, blockLink, bloom, number } from "./values.js";
 
 const MostSides = 1000;
@@ -21,15 +21,11 @@ const Words = {
 
 export async function show(txid) {
   const found = await getFromAny(`transactions/${txid}`), { transaction } = found;
-
-  // In a payment to one's own address, every output looks like change. The first one is the payee's.
-  const payees = transaction.outputs.filter(output => !output.change && output.amount > 0);
-  const paid = (payees.length > 0 ? payees : transaction.outputs.filter(output => output.amount > 0).slice(0, 1))
-    .reduce((sum, output) => sum + BigInt(output.amount), 0n);
   const isStart = !transaction.coinbase && transaction.inputs.length === 0;
   replace(element("page"), [
-    title(markOf(transaction)?.endsWith(Cancelled) ? "Cancellation of an order"
-      : `${transaction.coinbase ? "Reward" : isStart ? "Allocation" : "Payment"} of ${bloom(paid)}`),
+    title(isCancellation(transaction) ? "Cancellation of an order"
+      : recordOf(transaction) && transaction.outputs.every(output => output.change || output.amount === 0) ? "Record of signers"
+      : `${transaction.coinbase ? "Reward" : isStart ? "Allocation" : "Payment"} of ${bloom(sumOf(payeesOf(transaction)))}`),
     make("section", null,
       stateOf(txid, found),
       transactionCard(transaction, MostSides, false),

@@ -1,10 +1,14 @@
 // A transaction as a card: who pays on the left, who is paid on the right.
 import { make } from "./dom.js";
+import { markOf, payeesOf } from "./outputs.js";
+import { describeSigners, listKeys, readRecord, RecordAt } from "./signers.js";
 import { addressLink, bloom, paymentLink, references, transactionLink } from "./values.js";
 
 // Shows up to a number of inputs and outputs each. The heading is left out on the page of the transaction itself.
 export function transactionCard(transaction, most, hasHeading = true) {
-  const { txid, inputs, outputs, coinbase, fee } = transaction;
+  const { txid, inputs, outputs, coinbase, fee } = transaction, payees = new Set(payeesOf(transaction));
+  const record = recordOf(transaction), others = record ? outputs.toSpliced(RecordAt, 1 + record.keys.length) : outputs;
+  const shown = withoutTexts(others.slice(markOf(transaction) ? 1 : 0));
   return make("article", { className: "transaction" },
     hasHeading && make("h3", null, transactionLink(txid), make("span", { className: "note" }, coinbase ? "reward" : fee === undefined ? "" : `fee ${bloom(fee)}`)),
     make("div", { className: "flow" },
@@ -15,16 +19,17 @@ export function transactionCard(transaction, most, hasHeading = true) {
           input.address ? addressLink(input.address) : "unknown",
           input.amount === undefined ? transactionLink(input.output.split(":")[0]) : paymentLink(input.output.split(":")[0], input.amount),
         ])),
-      make("ul", { "aria-label": "to" }, sides(withoutTexts(outputs.slice(markOf(transaction) ? 1 : 0)), most, output => [
-        make("span", null, addressLink(output.address), output.change && make("span", { className: "note" }, " change")),
+      make("ul", { "aria-label": "to" }, sides(shown, most, output => output.amount === 0 ? [
+        make("span", { className: "note", title: output.address }, "32 bytes of data, which pay nobody"),
+      ] : [
+        make("span", null, addressLink(output.address), !payees.has(output) && make("span", { className: "note" }, " change")),
         make("span", { className: "amount" }, bloom(output.amount)),
         references(output.reference && [output.reference]),
-      ]))));
+      ]))),
+    record && make("div", { className: "record" }, `A record of the payer's signers: ${describeSigners(record)}`, listKeys(record, true)));
 }
 
-// Returns the name and digest of the order that a transaction pays, if its first output holds them.
-export const markOf = ({ coinbase, inputs, outputs: [first, second] }) =>
-  !coinbase && inputs.length > 0 && first?.amount === 0 && second?.amount > 0 ? first.address : undefined;
+export const recordOf = transaction => markOf(transaction) && readRecord(transaction.outputs);
 
 // Leaves out the outputs of amount 0 that hold the reference of the output before them.
 function withoutTexts(outputs) {

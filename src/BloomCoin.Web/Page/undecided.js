@@ -1,9 +1,10 @@
 // Reminds the payer of the payments that this browser has sent, and whose end it has not seen. Paying once does not depend on that.
-import { make } from "./dom.js";
+import { make, patch } from "./dom.js";
 import * as oldJournal from "./oldJournal.js";
 import { send } from "./order.js";
+import { sumOf } from "./outputs.js";
 import { genesis } from "./url.js";
-import { price } from "./values.js";
+import { counted, price } from "./values.js";
 
 /** @typedef {import("./order.js").Wanted} Wanted */
 
@@ -40,7 +41,7 @@ export async function decide(wanted, means) {
   return result;
 }
 
-/** @param {Wanted} wanted */
+/** @param {{ id: string }} wanted */
 export const fragmentOf = ({ id }) => `order=${encodeURIComponent(id)}`;
 
 /**
@@ -50,12 +51,23 @@ export const fragmentOf = ({ id }) => `order=${encodeURIComponent(id)}`;
  */
 export function notice(wanted, isBeside = false) {
   const payment = `Your payment of ${price(wanted.amount)}${isBeside ? " to the same payee" : ""}`;
-  const state = make("p", { className: "state open" }, `${payment} is not final yet, and can still be made. `,
-    make("a", { href: `wallet#${fragmentOf(wanted)}` }, "Finish or cancel it"));
-  const show = (/** @type {import("./order.js").Result} */ { outcome }) => {
-    if (outcome === "open") return;
-    [state.className, state.textContent] = ["state final", `${payment} ${outcome === "paid" ? "is final now" : "was not made"}.`];
+  const state = make("p", { className: "state open" });
+  const sumIn = (/** @type {import("./marks.js").Payee[]} */ paid) => `${price(sumOf(paid))} to ${counted(paid.length, "payee")} is final`;
+
+  /** @param {import("./marks.js").Payee[]} paid */
+  const showOpen = (paid = []) => patch(state, [
+    paid.length > 0 ? `${payment} is partly made: ${sumIn(paid)}. ` : `${payment} is not final yet, and can still be made. `,
+    make("a", { href: `wallet#${fragmentOf(wanted)}` }, "Finish or cancel it")]);
+  const show = (/** @type {import("./order.js").Result} */ { outcome, paid = [] }) => {
+    if (outcome === "open") return showOpen(paid);
+    state.className = "state final";
+    patch(state, outcome === "paid" ? [`${payment} is final now.`]
+      : wanted.order.isTable ? [`${payment} has ended. `, make("a", { href: `wallet#${fragmentOf(wanted)}` }, "See who is paid")]
+      : [`${payment} was not made.`]);
   };
-  if (!isBeside || !("hex" in wanted)) decide(wanted, {}).then(show, () => undefined);   // after a failure, the notice is still true
+  showOpen();
+
+  // After a failure, the notice is still true.
+  if (!isBeside || !("hex" in wanted)) decide(wanted, { report: (_progress, _reason, paid) => showOpen(paid) }).then(show, () => undefined);
   return make("section", { className: "undecided", role: "status" }, state);
 }

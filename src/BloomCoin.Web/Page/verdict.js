@@ -63,7 +63,8 @@ function show() {
   const faults = listFaults(), isStale = known.isCutOff || known.lost !== undefined || silence >= SlowAfter;
   const { state, title, detail } = judge(faults.length > 0, isStale);
   text("verdict-title", title);
-  text("verdict-detail", detail);
+  const unnamed = lostSilos.filter(name => !detail.includes(name));
+  text("verdict-detail", unnamed.length > 0 ? `${detail} The cluster has lost ${unnamed.join(" and ")}.` : detail);
   Object.assign(/** @type {HTMLElement} */ (element("home")).dataset, { state, stale: isStale && state !== "loading" });
   if (known.isCutOff) showStatus("lost", "reconnecting");
   else if (state === "loading") showStatus("connecting", "loading");

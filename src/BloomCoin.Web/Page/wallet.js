@@ -11,7 +11,9 @@ import { keySetup, saveKeyButton } from "./keySetup.js";
 import * as oldJournal from "./oldJournal.js";
 import { paying } from "./paying.js";
 import { receiving } from "./receiving.js";
+import { finishRekey, forgetRekey, rekeying } from "./rekey.js";
 import { sentence, verdict } from "./screen.js";
+import { findKeyFault } from "./signers.js";
 import { listRemembered, listUndecided, notice } from "./undecided.js";
 
 const showOnly = (...children) => replace(element("page"), children);
@@ -22,6 +24,7 @@ export async function show() {
   document.title = "Wallet · BloomCoin";
   addEventListener("hashchange", () => location.reload());   // a second link must find nothing of the first
   const reason = await obstacle(), key = reason ? undefined : await load();
+  if (key && await finishRekey(key).catch(() => false)) return location.reload();
   await showWanted(location.hash.slice(1), key, reason);
   if (key) watchAddress(key.address);   // only now, so that its first event brings what has changed while the page loaded
 }
@@ -33,9 +36,10 @@ async function showWanted(wanted, key, reason) {
     return showOnly(terminal(make("h1", null, "Wallet"), reason ? sentence(reason) : keySetup("To receive and to pay, you need a key.")));
   const known = id ? [...listRemembered(key.address), history.state, ...await oldJournal.list(key.address, one => one.id === id)] : [];
   const begun = known.find(one => one?.id === id && one.payer === key.address);
-  if (!begun) return showKey(key);
+  if (!id) return showKey(key);
   const checkout = new Checkout(key);
-  checkout.resume(begun);
+  if (begun) checkout.resume(begun);
+  else if (!await checkout.openId(id)) return showKey(key);
   showOnly(checkout.element);
 }
 
@@ -56,7 +60,10 @@ async function showLink(link, key, reason) {
 }
 
 async function showKey(key) {
-  const [[balance, history], undecided] = await Promise.all([holdingsOf(key.address, true), listUndecided(key.address)]);
+  const powerless = make("p", { className: "state open" });
+  const banner = make("section", { id: "powerless", className: "undecided" }, powerless);
+  const showSigners = ({ signers }) => banner.hidden = !(powerless.textContent = findKeyFault(key, signers) ?? "");
+  const [[balance, history, held], undecided] = await Promise.all([holdingsOf(key.address, true, showSigners), listUndecided(key.address)]);
   const checkout = new Checkout(key, () => window.history.back());
   addEventListener("popstate", () => {
     checkout.close();
@@ -73,15 +80,15 @@ async function showKey(key) {
   };
   const ask = make("a", { className: "button primary", href: "till" }, "Ask for a payment");
   const parts = [
-    title("Wallet"), ...undecided.map(one => notice(one)),
+    title("Wallet"), banner, ...undecided.map(one => notice(one)),
     make("div", { className: "columns" }, make("div", { className: "stack" }, balance, make("section", null, receiving(key.address, ask))),
       paying(checkOut)),
-    history, keeping(key),
+    history, keeping(key, held),
   ];
   showOnly(...parts);
 }
 
-function keeping(key) {
+function keeping(key, held) {
   const how = key.unlock ? "encrypted with your password" : "and is not encrypted";
   return make("section", null, make("h2", null, "Your key"),
     make("p", { className: "note" }, `The key is stored in this browser, ${how}. Keep a copy of its file on another device.`),
@@ -89,6 +96,8 @@ function keeping(key) {
       make("button", { type: "button", id: "remove", className: "danger", onclick: () => {
         if (!confirm("Remove the key from this browser? Without a saved file, its coins are lost.")) return;
         forget(key);
+        forgetRekey(key);
         location.reload();
-      } }, "Remove from this browser")));
+      } }, "Remove from this browser")),
+    rekeying(key, held));
 }

@@ -352,7 +352,7 @@ public sealed class PayCommandTests : IDisposable
 
     [Theory]
     [InlineData("0", 1, "the amount is zero")]
-    [InlineData("21000000.00000001", 1, "the amount is 21000000.00000001 coins, and the most is 21000000.00000000 (rule 3)")]
+    [InlineData("21000000.00000001", 1, "the amount is 21000000.00000001 coins, and the most is 21000000.00000000")]
     [InlineData("1,5", 2, "1,5 is not an amount in coins with up to 8 decimals, as in 1.5 (see bloom --help)")]
     [InlineData("0.000000001", 2, "0.000000001 is not an amount in coins with up to 8 decimals, as in 1.5 (see bloom --help)")]
     public async Task An_invalid_amount_is_rejected_with_the_accepted_format(string amount, int code, string error)

@@ -14,9 +14,7 @@ public sealed class AmbiguousTableTests(ShopNode shop)
         using PrivateKey guest = PrivateKey.Generate(), owner = PrivateKey.Generate();
         await shop.Pay(new Payee(guest.Address, ShopNode.Coin, null));
         await using var phone = await shop.OpenPhone(guest, "/wallet");
-        await phone.Page.GetByText("Pay several at once").ClickAsync();
-        await phone.Page.Locator("#payees").FillAsync($"address\tamount\tnet\n{owner.Address}\t0.3\t0.2");
-        await phone.Page.Locator("#pay-many button").ClickAsync();
+        await phone.EnterTable("wages", $"address\tamount\tnet\n{owner.Address}\t0.3\t0.2");
         await phone.Shows("#pay-many + .result .fault", "both have amounts");
 
         await phone.Page.Locator("#amount-column").FillAsync("net");

@@ -57,7 +57,7 @@ public sealed class CheckoutTests(ShopNode shop) : IDisposable
         await till.Shows(".parts", AddressText.Format(guest)[..8]);
         await till.SaveBothSchemes("till-paid", isForDocs: true);
         await till.Page.Locator(".refund").ClickAsync();
-        await till.Confirm();
+        await till.Confirm("You refunded");
         await till.Page.Locator("#done").ClickAsync();
         await till.Says("Refunded");
         await phone.Says("Refunded");
@@ -110,7 +110,7 @@ public sealed class CheckoutTests(ShopNode shop) : IDisposable
         Assert.Equal(2, await shop.BalanceOf(_owner.Address));
 
         await page.Locator("#again").ClickAsync();
-        await phone.Shows("#earlier", "You paid 2 SHOP with the same order on");
+        await phone.Shows("#earlier", "with this reference, you paid 2 SHOP on");
         await phone.Confirm();
         await phone.Shows("#order-id", "#2");
         Assert.Equal(4, await shop.BalanceOf(_owner.Address));
@@ -205,6 +205,7 @@ public sealed class CheckoutTests(ShopNode shop) : IDisposable
         using var deleted = PrivateKey.Generate();
         await using var phone = await shop.OpenPhone(_guest, "/wallet");
         await phone.Page.GetByText("Pay several at once").ClickAsync();
+        await phone.Page.Locator("#table-name").FillAsync("wages");
         await Check($"address\tamount\n{_owner.Address}\t0.1\n{deleted.Address}");
         await phone.Shows("#pay-many + .result .fault", "line 3");
 
@@ -236,22 +237,18 @@ public sealed class CheckoutTests(ShopNode shop) : IDisposable
         string? first = null;
         await phone.Page.RouteAsync(WalletSteps.Submissions, route =>
             (first ??= route.Request.PostData) == route.Request.PostData ? route.ContinueAsync() : route.AbortAsync());
-        await Check(phone);
+        var table = string.Concat(Enumerable.Repeat($"{_owner.Address}\t0.01\n", 450));
+        await phone.EnterTable("bonus", table);
         await phone.Confirm("No answer yet");
         await phone.Leave();
 
-        await Check(laptop);
-        await laptop.Shows("#begun", "1 of the 3 parts");
-        await laptop.Shows("#confirm", "Pay 2.50 SHOP");
+        await laptop.EnterTable("bonus", table);
+        await laptop.Says("Partly paid");
+        await laptop.Shows(".ticket", "2 SHOP to 200 payees");
+        await laptop.Page.Locator("#rest").ClickAsync();
+        await Assertions.Expect(laptop.Page.Locator("#confirm")).ToHaveTextAsync("Pay 2.50 SHOP");
         await laptop.Confirm();
         Assert.Equal(4.5m, await shop.BalanceOf(_owner.Address));
-
-        async Task Check(Browser device)
-        {
-            await device.Page.GetByText("Pay several at once").ClickAsync();
-            await device.Page.Locator("#payees").FillAsync(string.Concat(Enumerable.Repeat($"{_owner.Address}\t0.01\n", 450)));
-            await device.Page.Locator("#pay-many button").ClickAsync();
-        }
     }
 
     [Fact]

@@ -54,6 +54,11 @@ public sealed class ClosedNodeTests
         await browser.Page.GotoAsync(Browser.At(node, "/block/0").ToString());
         await Assertions.Expect(browser.Page.Locator("body"))
             .ToContainTextAsync($"{Chain.ChainParameters.Sealed(network.Definition).GenesisHash}"[..8]);
+
+        await browser.Page.GotoAsync(Browser.At(node).AbsoluteUri);
+        await Assertions.Expect(browser.Page.Locator("#status")).ToHaveAttributeAsync("data-state", "live");
+        await Assertions.Expect(browser.Page.Locator("#height")).Not.ToHaveTextAsync("–");
+        await browser.Page.Locator("#blocks th a").First.WaitForAsync();
     }
 
     [Fact]

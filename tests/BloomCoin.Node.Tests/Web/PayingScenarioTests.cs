@@ -28,14 +28,14 @@ public sealed class PayingScenarioTests : IAsyncLifetime
     /// <summary>Returns the vectors with the names, parts, digests and ids that the page derives.</summary>
     private const string Derive = """
         async json => {
-          const { digestOf, idOf, nameOf, partsOf } = await import("/marks.js"), vectors = JSON.parse(json);
-          for (const one of vectors.names) one.name = await nameOf(one.id, one.part);
+          const { digestOf, idOf, nameOf, normalise, partsOf } = await import("/marks.js"), vectors = JSON.parse(json);
+          for (const one of vectors.names) one.name = await nameOf(normalise(one.id), one.part);
           for (const one of vectors.orders) {
             const payees = Array(one.times).fill(one.payees).flat();
             const texts = ({ reference }) => Array(Math.ceil(new TextEncoder().encode(reference).length / 32)).fill({ amount: 0 });
             const outputs = payees.flatMap(payee => [{ amount: 1 }, ...texts(payee)]);
             const order = { payees, outputs, isTable: true, isAll: payees[0].amount === "all" };
-            one.parts = partsOf(order).map(part => part.filter(output => output.amount > 0).length);
+            one.parts = partsOf(order).map(part => part.payees.length);
             [one.digest, one.id] = [await digestOf(order), await idOf(order)];
           }
 

@@ -6,7 +6,7 @@ public sealed class PayingSearchTests(ITestOutputHelper output)
 {
     [Theory]
     [InlineData("chaos", 20), InlineData("repeats", 30), InlineData("frozen", 60)]
-    [InlineData("tables", 40), InlineData("vanished", 5), InlineData("foreign", 20)]
+    [InlineData("tables", 40), InlineData("rests", 10), InlineData("vanished", 5), InlineData("foreign", 20)]
     public Task The_page_pays_each_order_once_and_says_only_what_is_true(string name, int runs) => Search(name, firstSeed: 1, runs);
 
     [Theory, InlineData("chaos"), InlineData("repeats"), InlineData("frozen"), InlineData("tables"), Trait("Part", "Shipping")]

@@ -46,6 +46,29 @@ public sealed class ScriptedViewTests
         }
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_lost_silo_stays_in_the_picture_whatever_else_is_wrong_until_it_is_back(bool wasSeen)
+    {
+        await using var browser = await Open();
+        var page = browser.Page;
+        if (wasSeen) await Play(page, "healthy", 2);
+        await page.EvaluateAsync("feed.hasLoss = true");
+        foreach (var (scene, title) in ((string, string)[])[("stalled", "Needs an operator"), ("slow", "Slow")])
+        {
+            await Play(page, scene, 30);
+            await Expect(page.Locator("#verdict-title")).ToHaveTextAsync(title);
+            await Expect(page.Locator("#verdict-detail")).ToContainTextAsync("has lost compute-1");
+            await Expect(page.Locator($"{(wasSeen ? "#compute" : "#lost")} [data-silo=compute-1]")).ToContainTextAsync("is lost");
+        }
+
+        await browser.Save($"live-lost-{wasSeen}", isForDocs: false);
+        await page.EvaluateAsync("feed.hasLoss = false");
+        await Play(page, "healthy", 2);
+        await Expect(page.Locator("[data-silo=compute-1]")).ToHaveAttributeAsync("data-state", "up");
+        await Expect(page.Locator("#verdict")).Not.ToContainTextAsync("lost");
+        Assert.Empty(browser.Complaints);
+    }
+
     [Fact]
     public async Task The_first_screen_has_the_health_the_payments_the_oscillators_and_the_cluster()
     {

@@ -13,7 +13,9 @@ public sealed class ShopNode : ICollectionFixture<ShopNode>, IAsyncLifetime
     public const ulong Coin = Constants.UnitsPerBloom;
 
     private readonly NodeStore _store = NodeStore.Sqlite();
-    private readonly OwnNetwork _network = new(sealers: 1, blockTime: 2, allocation: 1_000_000 * Coin);
+    private readonly OwnNetwork _network = new(sealers: 1, blockTime: 2, allocation: 1_000_000 * Coin, change: own =>
+        own with { Name = "festival", Symbol = "SHOP", IdleTime = 600, FeeRate = 0, Quorum = 1, HasClaims = true, HasSigners = true });
+
     private HostedNode? _node;
 
     internal HostedNode Node => _node!;
@@ -22,8 +24,6 @@ public sealed class ShopNode : ICollectionFixture<ShopNode>, IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        var definition = _network.Definition with { Name = "festival", Symbol = "SHOP", IdleTime = 600, FeeRate = 0, Quorum = 1 };
-        await File.WriteAllTextAsync(_network.Network, (definition with { HasClaims = true }).ToJson());
         _node = await HostedNode.Start(_network.Sealer(0, _store, roundsPerSecond: 2000));
         Api = new ApiClient(Browser.At(_node));
     }

@@ -36,11 +36,11 @@ public sealed class StaleScreenTests(ShopNode shop) : IDisposable
         await till.Page.Locator(".refund").First.ClickAsync();
         await till.Confirm("No answer yet");
         await shop.Pay(new Payee(_owner.Address, 100 * Coin));
-        await other.Confirm();
+        await other.Confirm("You refunded");
         await till.Page.UnrouteAllAsync();
         await till.Says("Not paid");
         await till.Shows(".verdict", "Another refund of this payment came first");
-        await late.Says("You paid before");
+        await late.Says("You refunded before");
         await till.Page.Locator("#retry").ClickAsync();
         await till.Shows(".fault:visible", "is refunded by now");
         await Assertions.Expect(till.Page.Locator("#confirm")).ToBeDisabledAsync();

@@ -46,7 +46,7 @@ public sealed class TillTests(ShopNode shop) : IDisposable
         await first.Says("Paid too much");
         await first.SaveBothSchemes("till-over");
         await first.Page.GetByText("Refund 5", new() { Exact = true }).ClickAsync();
-        await first.Confirm();
+        await first.Confirm("You refunded");
         await first.Page.Locator("#done").ClickAsync();
         await first.Says("Paid");
         Assert.Empty(first.Complaints.Concat(second.Complaints));
@@ -59,7 +59,7 @@ public sealed class TillTests(ShopNode shop) : IDisposable
         await shop.Pay(Part(await till.Charge("10", ""), 4));
         await till.Page.Locator("a.refund").ClickAsync();
         await till.Shows("#confirm", "Refund 4 SHOP");
-        await till.Confirm();
+        await till.Confirm("You refunded");
         await till.Page.Locator("#done").ClickAsync();
         await till.Says("Refunded");
         await Assertions.Expect(till.Page.Locator(".verdict .sum")).ToHaveTextAsync("4 SHOP");
@@ -95,11 +95,48 @@ public sealed class TillTests(ShopNode shop) : IDisposable
         await till.Page.Locator("a.refund").ClickAsync();
         await till.Page.Locator("#less").ClickAsync();
         await till.Shows("#confirm", "Refund 9.99999");
-        await till.Confirm();
+        await till.Confirm("You refunded");
         await till.Page.Locator("#done").ClickAsync();
         await till.Says("Refunded");
         await till.Shows(".verdict .sum", "9.99999");
         await till.Page.UnrouteAllAsync(new() { Behavior = UnrouteBehavior.IgnoreErrors });
+    }
+
+    [Theory, InlineData(4, 6, "Partly refunded"), InlineData(12, 0, "Paid")]
+    public async Task A_new_shop_refunds_a_whole_sale_in_two_steps(ulong first, ulong second, string between)
+    {
+        await using var till = await shop.OpenPhone(_owner, "/till");
+        await till.Page.RouteAsync("**/available*", route => WalletSteps.Change(route, funds => funds["fee_rate"] = 1));
+        var request = await till.Charge("10", "");
+        await shop.Pay([.. ((ulong[])[first, second]).Where(coins => coins > 0).Select(coins => Part(request, coins))]);
+        await till.Page.Locator("a.refund").First.ClickAsync();
+        await till.Confirm("You refunded");
+        await till.Page.ReloadAsync();
+        await till.Says("You refunded before");
+        await Assertions.Expect(till.Page.Locator("#again")).ToHaveCountAsync(0);
+        await till.Page.Locator("#done").ClickAsync();
+        await till.Says(between);
+        await Assertions.Expect(till.Page.Locator(".code")).ToHaveCountAsync(0);
+        await till.SaveBothSchemes($"till-refunded-{first}");
+
+        await till.Page.Locator("a.refund").ClickAsync();
+        await till.Page.Locator("#less").ClickAsync();
+        await till.Shows("#confirm", ".99999");
+        await till.Confirm("You refunded");
+        await till.Page.Locator("#done").ClickAsync();
+        await till.Says("Refunded");
+        Assert.Equal(0, await shop.BalanceOf(_owner.Address));
+        await till.Page.UnrouteAllAsync(new() { Behavior = UnrouteBehavior.IgnoreErrors });
+    }
+
+    [Fact]
+    public async Task Another_browser_says_that_it_lacks_a_request()
+    {
+        await using var till = await shop.OpenPhone(_owner, "/till#K7M2P9QX");
+        await till.Says("Request not known");
+        await till.Shows(".verdict", "ends with #K7M2P9QX");
+        await till.Page.Locator("#next").ClickAsync();
+        await till.Page.Locator("#asked").WaitForAsync();
     }
 
     [Fact]
@@ -219,7 +256,7 @@ public sealed class TillTests(ShopNode shop) : IDisposable
 
         await Assertions.Expect(wallet.Page.Locator("a.refund")).ToHaveCountAsync(2);
         await wallet.Page.Locator("a.refund").First.ClickAsync();
-        await wallet.Confirm();
+        await wallet.Confirm("You refunded");
         await wallet.Page.Locator("#done").ClickAsync();
         await Assertions.Expect(wallet.Page.Locator(".history .refund")).ToHaveTextAsync(["refunded", "Refund"]);
     }

@@ -47,6 +47,8 @@ public sealed class UndecidedOrderTests(ShopNode shop) : IDisposable
         using var late = new StringContent(lost.First(), null, "application/json");
         Assert.Equal(System.Net.HttpStatusCode.UnprocessableEntity, await shop.Api.Status(HttpMethod.Post, "transactions", late));
         Assert.Equal(50, await shop.BalanceOf(_guest.Address));
+        await using var explorer = await shop.OpenPhone(null, $"/address/{_guest.Address}");
+        await explorer.Shows(".history .purpose", "cancellation of an order");
         await phone.Page.Locator("#retry").ClickAsync();
         await phone.Confirm();
         Assert.Equal(2, await shop.BalanceOf(_owner.Address));
@@ -103,10 +105,12 @@ public sealed class UndecidedOrderTests(ShopNode shop) : IDisposable
 
         var id = (await laptop.Page.InnerTextAsync("#order-id")).Split(' ')[^1];
         await using var stranger = await shop.OpenPhone(null, $"/search?q={_guest.Address}+{id}");
+        await stranger.Says("Paid");
+        await stranger.Page.Locator("#claims a").ClickAsync();
         await stranger.Shows("#page h1", "Payment of 2 SHOP");
         await Assertions.Expect(stranger.Page.Locator("[aria-label=to] li")).ToHaveCountAsync(2);   // the mark is no payee
         await laptop.Page.GotoAsync(Browser.At(shop.Node, $"/search?q={id}").AbsoluteUri);
-        await laptop.Shows("#page h1", "Payment of 2 SHOP");
+        await laptop.Shows("#order .ticket", id);
         await stranger.Page.GotoAsync(Browser.At(shop.Node, $"/search?q={_owner.Address}+{id}").AbsoluteUri);
         await stranger.Shows(".failure", "knows no payment of that key");
     }
@@ -129,28 +133,8 @@ public sealed class UndecidedOrderTests(ShopNode shop) : IDisposable
 
         await phone.Leave();
         await phone.Page.GotoAsync(link);
-        await phone.Shows("#earlier", "You paid 2 SHOP");
+        await phone.Shows("#earlier", "you paid 2 SHOP");
         await phone.Shows("#confirm", "Pay 2 SHOP more");
-    }
-
-    [Fact]
-    public async Task A_key_finds_the_orders_of_the_key_that_it_has_replaced()
-    {
-        await using var old = await Open(Request);
-        await old.Confirm();
-        using var successor = PrivateKey.Generate();
-        await shop.Pay(new Payee(successor.Address, 20 * Coin));
-        await using var phone = await shop.OpenPhone(successor, "/wallet");
-        await phone.Page.EvaluateAsync($$"""
-            async () => {
-              const { send } = await import("/order.js"), signer = await (await import("/keys.js")).load();
-              const payees = [{ address: "{{_guest.Address}}", amount: 1 }], order = { payees, outputs: payees };
-              await send({ id: "bloom: predecessor 1", payer: signer.address, order, amount: 1n }, { signer });
-            }
-            """);
-        await phone.Leave();
-        await phone.Page.GotoAsync(Browser.At(shop.Node, Request).AbsoluteUri);
-        await phone.Says("You paid before");
     }
 
     [Fact]

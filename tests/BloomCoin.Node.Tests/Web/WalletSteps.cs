@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using BloomCoin.Chain;
 using BloomCoin.Keys;
@@ -44,6 +45,23 @@ internal static class WalletSteps
         await page.Keyboard.PressAsync("Enter");
     }
 
+    /// <summary>Enters a table and its name on a newly loaded wallet, which leads to the checkout.</summary>
+    public static async Task EnterTable(this Browser browser, string name, string table)
+    {
+        await browser.Visit("/wallet");
+        await browser.Page.GetByText("Pay several at once").ClickAsync();
+        await browser.Page.Locator("#payees").FillAsync(table);
+        await browser.Page.Locator("#table-name").FillAsync(name);
+        await browser.Page.Locator("#pay-many button").ClickAsync();
+    }
+
+    /// <summary>Loads a page of the same node anew, also if only the part after # differs.</summary>
+    public static async Task Visit(this Browser browser, string url)
+    {
+        await browser.Leave();
+        await browser.Page.GotoAsync(new Uri(new Uri(browser.Page.Url), url).AbsoluteUri);
+    }
+
     /// <summary>
     /// Leaves a page whose requests must not reach the node. Chromium can let one pass all routes if it starts as its page ends.
     /// </summary>
@@ -59,6 +77,32 @@ internal static class WalletSteps
         var answer = JsonNode.Parse(await (await route.FetchAsync()).BodyAsync())!;
         change(answer);
         await route.FulfillAsync(new() { Body = answer.ToJsonString() });
+    }
+
+    /// <summary>Pays under any id and digest with the page's key, as another wallet could. Returns the txid.</summary>
+    /// <param name="browser">A browser with a key.</param>
+    /// <param name="id">The id.</param>
+    /// <param name="paid">Whom the outputs pay.</param>
+    /// <param name="named">Whom the digest names, if that is somebody else.</param>
+    public static Task<string> PayWithMark(this Browser browser, string id, Payee paid, Payee? named = null)
+    {
+        return browser.Page.EvaluateAsync<string>("""
+            async json => {
+              const { id, paid, named } = JSON.parse(json), key = await (await import("/keys.js")).load();
+              const [{ get, post }, { digestOf, nameOf }, { quote, sign }] =
+                await Promise.all(["/api.js", "/marks.js", "/payment.js"].map(path => import(path)));
+              const funds = await get(`addresses/${key.address}/available`), mark = await nameOf(id) + await digestOf(named);
+              const { hex, txid } = await sign(quote(paid, funds, key.address, mark).payment, key);
+              await post("transactions", { hex });
+              return txid;
+            }
+            """, JsonSerializer.Serialize(new { id, paid = OrderOf(paid), named = OrderOf(named ?? paid) }));
+
+        static object OrderOf(Payee payee) => new
+        {
+            payees = new[] { new { address = $"{payee.Address}", amount = payee.Amount, reference = payee.Reference } },
+            outputs = payee.ToOutputs().Select(output => new { address = $"{output.Address}", amount = output.Amount }),
+        };
     }
 
     /// <summary>Opens the same URL in another tab.</summary>

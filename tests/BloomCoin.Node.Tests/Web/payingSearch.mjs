@@ -59,6 +59,8 @@ class Ledger {
 
   outputOf = coin => this.txs.get(coin.slice(0, 64))?.outputs[coin.slice(65)];
 
+  feeOf = tx => sum(tx.inputs.map(this.outputOf)) - sum(tx.outputs);
+
   rivalsOf = tx => [...tx.inputs.map(coin => this.txs.get(this.spenders.get(coin))), this.hasRule && this.claims.get(markOf(tx).name)]
     .filter(Boolean);
 
@@ -68,6 +70,7 @@ class Ledger {
     .flatMap(({ amount, address }, at) => address === Me && amount > 0 ? [{ output: `${txid}:${at}`, amount, height }] : []));
 }
 
+const sum = outputs => outputs.reduce((total, { amount }) => total + amount, 0);
 const blockOf = ({ height, final }) => height === undefined ? undefined : { height, confirmations: { final } };
 const problem = (status, more) => ({ status, body: { status, detail: "refused", ...more } });
 
@@ -95,23 +98,35 @@ class Node {
     const rivals = ledger.rivalsOf(tx), rival = rivals.map(blockOf).find(Boolean);
     if (rival) return refuse({ rule: 6, rival });
     if (!tx.inputs.every(ledger.outputOf)) return refuse({ rule: 6, cause: "missing_input" });
-    if (rivals.length > 0) return refuse({ outcome: "Conflict" });
-    const sum = outputs => outputs.reduce((total, { amount }) => total + amount, 0);
-    if (sum(tx.inputs.map(ledger.outputOf)) - sum(tx.outputs) < this.rate * tx.bytes.length) return refuse({ outcome: "FeeTooLow" });
+    const held = ledger.claims.get(markOf(tx).name), replaces = held && rivals.every(one => one === held) && this.mayReplace()
+      && ledger.feeOf(tx) > 2 * ledger.feeOf(held) && !tx.inputs.some(coin => coin.startsWith(held.txid));
+    if (rivals.length > 0 && !replaces) return refuse({ outcome: "Conflict" });
+    if (ledger.feeOf(tx) < this.rate * tx.bytes.length) return refuse({ outcome: "FeeTooLow" });
     if (this.fault === "full") return problem(503);
-    this.change({ pool: [...this.pool, tx] });
+    this.change({ pool: [...this.pool.filter(one => !replaces || one.txid !== held.txid), tx] });
     return { body: { txid: tx.txid } };
   }
 
-  /** Answers a submission, or a look-up of some names. */
-  answer(names, body) {
+  describe(txid) {
+    const { ledger } = this, tx = ledger.txs.get(txid);
+    if (!tx) return problem(404);
+    const inputs = tx.inputs.map(output => ({ output, ...ledger.outputOf(output) }));
+    const outputs = tx.outputs.map(output => ({ ...output, change: output.address === Me }));
+    return { body: { transaction: { txid, bytes: tx.bytes.length, inputs, outputs }, block: blockOf(tx) } };
+  }
+
+  /** Answers a submission, a look-up of some names, or a question for a transaction. */
+  answer(url, body) {
     if (body) return this.submit(parse(JSON.parse(body).hex));
+    if (url.includes("transactions/")) return this.describe(url.slice(-64));
+    const names = url.split("names=")[1].split(",");
     const { ledger } = this, spenderOf = coin => ledger.txs.get(ledger.spenders.get(coin.output));
     const outputs = ledger.coins().filter(coin => !spenderOf(coin)).map(coin => ({ ...coin, pending: coin.height === undefined }));
-    const claims = names.flatMap(name => ledger.claims.get(name) ?? []).map(tx => ({ ...markOf(tx), txid: tx.txid, block: blockOf(tx) }));
+    const claims = names.flatMap(name => ledger.claims.get(name) ?? [])
+      .map(tx => ({ ...markOf(tx), txid: tx.txid, block: blockOf(tx), fee: blockOf(tx) ? undefined : ledger.feeOf(tx) }));
     const oldest = ledger.coins().find(coin => coin.height <= this.final && !spenderOf(coin)?.final);
     const condition = this.hasRule ? {} : oldest && !spenderOf(oldest) ? { must_spend: oldest } : { must_wait: true };
-    const available = outputs.reduce((sum, coin) => sum + coin.amount, 0), height = this.blocks.length - 1;
+    const available = sum(outputs), height = this.blocks.length - 1;
     return { body: { height, outputs, available, immature: 0, waiting: 0, fee_rate: this.rate, claims, ...condition } };
   }
 }
@@ -153,7 +168,7 @@ class World {
 
   start(nodes, coins, isStrict = true) {
     this.chain = [[{ txid: hashOf("genesis"), inputs: [], outputs: Array(coins).fill({ amount: Coin, address: Me }) }]];
-    const state = { final: 0, genesis: Genesis, hasRule: this.random() < 0.5 };
+    const state = { final: 0, genesis: Genesis, hasRule: this.random() < 0.5, mayReplace: () => this.random() < 0.5 };
     this.nodes = Array.from({ length: nodes }, () => Object.assign(new Node(), { ...state, blocks: [...this.chain] }));
     let turn = this.below(nodes);
     this.nextNode = () => isStrict ? this.nodes[turn++ % nodes] : this.pick(this.nodes);
@@ -186,8 +201,8 @@ class World {
 
     // There every order is cancelled, and every payment has a final rival.
     const genesis = "7".repeat(64), block = { height: 99, confirmations: { final: true } };
-    const answer = ([name], body) => body ? problem(422, { outcome: "Invalid", rival: block })
-      : { body: { height: 99, claims: [{ name, digest: "0".repeat(32), block }] } };
+    const answer = (url, body) => body ? problem(422, { outcome: "Invalid", rival: block })
+      : { body: { height: 99, claims: [{ name: url.split("names=")[1]?.slice(0, 32), digest: "0".repeat(32), block }] } };
     node.change({ genesis, isMarked: false, answer });
   }
 
@@ -205,27 +220,27 @@ class World {
   }
 
   /** Delivers a request, also after its caller has given up. Returns no answer for one that is lost. */
-  async deliver(names, request) {
+  async deliver(url, request) {
     const happens = () => this.random() < this.trouble, travel = () => this.sleep(happens() ? this.below(40_000) : 2 + this.below(20));
     this.figures.requests++;
     if (happens()) return this.pick([undefined, { status: 502 }, { status: 429 }]);
-    if (happens()) this.deliver(names, request);
+    if (happens()) this.deliver(url, request);
     await travel();
     const node = this.nextNode();
     if (node.fault === "hung") return new Promise(() => {});
     const isMisdirected = this.checksNetwork && (request.headers["Bloom-Network"] ?? node.genesis) !== node.genesis;
-    const answer = isMisdirected ? problem(421) : node.answer(names, request.body), headers = new Map([["Bloom-Network", node.genesis]]);
+    const answer = isMisdirected ? problem(421) : node.answer(url, request.body), headers = new Map([["Bloom-Network", node.genesis]]);
     if (node.isMarked) headers.set("Bloom-Behind", "0");
     if (answer.status === 503) headers.set("Retry-After", "2");
     await travel();
-    if (happens() || (request.body && this.random() < this.repeats)) return this.deliver(names, request);
+    if (happens() || (request.body && this.random() < this.repeats)) return this.deliver(url, request);
     if (happens()) return undefined;
     return { ...answer, headers };
   }
 
   async fetch(url, request) {
     const aborted = new Promise(resume => request.signal.onabort = () => resume());
-    const answer = await Promise.race([aborted, this.deliver(url.split("names=")[1]?.split(","), request)]);
+    const answer = await Promise.race([aborted, this.deliver(url, request)]);
     if (!answer) throw new TypeError("the connection was cut");
     const { status = 200, headers = new Map(), body } = answer, parts = [Buffer.from(JSON.stringify(body ?? ""))];
     return { ok: status === 200, status, headers, url, body: { getReader: () => ({ read: async () => ({ value: parts.pop() }) }) } };
@@ -250,8 +265,8 @@ class World {
 
   /** Returns an order. Its id can be that of an earlier one. */
   order(amount, count = 1, id = `order${this.orders.length}`) {
-    const payees = Array(count).fill({ address: hashOf(this.orders.length), amount });
-    const wanted = { id, payer: Me, order: { payees, outputs: payees }, amount: BigInt(count * amount) };
+    const payees = Array.from({ length: count }, (_, at) => ({ address: hashOf(this.orders.length), amount: amount + at }));
+    const wanted = { id, payer: Me, order: { payees, outputs: payees }, amount: BigInt(sum(payees)) };
     this.figures.orders++;
     return this.orders[this.orders.push({ id, wanted, tabs: new Set(), said: new Set(), clicks: 0 }) - 1];
   }
@@ -273,15 +288,18 @@ class World {
     this.nodes.forEach(node => this.thaw(node));
     await this.wait(Minute);
     const chain = this.chain.flat(), claimsOf = (id, part) => chain.filter(tx => markOf(tx).name === nameOf(id, part));
-    for (const { id, wanted, said, clicks } of this.orders) {
-      const [{ address }] = wanted.order.payees, [first, second] = [claimsOf(id, 0), claimsOf(id, 1)];
-      const paid = chain.flatMap(tx => tx.outputs).filter(output => output.address === address).length;
-      const digest = first[0] && markOf(first[0]).digest;
-      if (first.length > 1 || second.length > 1 || paid > wanted.order.payees.length) this.faults.push(`paid twice: ${id}`);
-      if (second.some(tx => markOf(tx).digest !== digest)) this.faults.push(`mixes two orders: ${id}`);
-      if (said.has("paid") && paid < wanted.order.payees.length) this.faults.push(`called paid, but is not: ${id}`);
-      if (paid > 0 && (said.has("cancelled") || said.has("other_order") || (said.has("not paid") && clicks === 1)))
-        this.faults.push(`called not paid, but pays: ${id}`);
+    for (const { id, wanted, said, clicks, told = [] } of this.orders) {
+      const { payees } = wanted.order, parts = [0, 1, 2].map(part => claimsOf(id, part));
+      const amounts = chain.flatMap(tx => tx.outputs).filter(output => output.address === payees[0].address).map(output => output.amount);
+      const paid = amounts.length, digests = parts.map(([tx]) => tx && markOf(tx).digest), isPaid = digest => /[^0]/.test(digest ?? "");
+      if (parts.some(claims => claims.length > 1) || new Set(amounts).size < paid) this.faults.push(`paid twice: ${id}`);
+      if (digests.some(digest => isPaid(digest) && digest !== digests[0])) this.faults.push(`mixes two orders: ${id}`);
+      if (digests.some((digest, part) => digest && part > 0 && !isPaid(digests[part - 1]))) this.faults.push(`has a hole: ${id}`);
+      if (said.has("paid") && paid < payees.length) this.faults.push(`called paid, but is not: ${id}`);
+      if (told.some(count => count !== parts.flat().flatMap(tx => tx.outputs).filter(one => one.amount > 0 && one.address !== Me).length))
+        this.faults.push(`cancelled with other payees than it has said: ${id}`);
+      const isDenied = (said.has("cancelled") && payees.length === 1) || said.has("other_order") || (said.has("not paid") && clicks === 1);
+      if (paid > 0 && isDenied) this.faults.push(`called not paid, but pays: ${id}`);
     }
   }
 }
@@ -305,7 +323,8 @@ class Tab {
       Math: Object.create(Math, { random: { value: world.random } }),
       crypto: { getRandomValues: () => [world.below(2 ** 32)], subtle: { digest: async (_, bytes) => sha256(bytes) } },
     };
-    Object.assign(this, { world }, load("order.js", globals, {}));
+    const loaded = {};
+    Object.assign(this, { world }, load("order.js", globals, loaded), load("wholeOrder.js", globals, loaded));
   }
 
   /** Pays or cancels as the checkout does. Without a click, only follows the order, as a page does after a reload. */
@@ -314,7 +333,9 @@ class Tab {
     order.clicks += isClick ? 1 : 0;
     order.tabs.add(this);
     try {
-      order.said.add((await this.send(order.wanted, { signer, cancels, onSending: () => figures.signed++ })).outcome);
+      const { outcome, paid } = await this.send(order.wanted, { signer, cancels, onSending: () => figures.signed++ });
+      order.said.add(outcome);
+      if (outcome === "cancelled") (order.told ??= []).push(paid.length);
     } catch (failure) {
       if (failure instanceof this.NotPaid) order.said.add("not paid");
       else if (!failure.message.includes("not enough")) faults.push(`error: ${failure.stack}`);
@@ -322,6 +343,24 @@ class Tab {
       figures["not paid"]++;
     }
 
+    order.tabs.delete(this);
+  }
+
+  /** Does what the page offers for a table, until it calls all rows paid. Now and then it cancels instead. */
+  async complete(order, table) {
+    const { world } = this, signer = { address: Me, sign: async () => new Uint8Array(64) };
+    order.tabs.add(this);
+    for (let cancellations = 2; ; await world.sleep(world.below(1000))) {
+      const whole = await this.readWhole(Me, order.id, table).catch(() => undefined);
+      if (whole?.rows.every(row => row?.isFinal)) break;
+      const wanted = whole?.due && { ...whole.due, payer: Me, amount: 0n };
+      const cancel = id => this.send({ id, payer: Me, order: table, amount: 0n }, { signer, cancels: true }).catch(() => undefined);
+      if (wanted && cancellations-- > 0) world.after(world.below(3000), () => cancel(wanted.id));
+      if (wanted) await this.send(wanted, { signer }).catch(() => undefined);
+      else if (whole?.stage === "open") await cancel(whole.lastId);
+    }
+
+    order.said.add("paid");
     order.tabs.delete(this);
   }
 }
@@ -371,12 +410,22 @@ const cases = {
     for (const { id, said } of world.orders) if (!said.has("paid")) world.faults.push(`affordable, but not paid: ${id}`);
   },
 
-  /** Two versions of a table with two parts compete for one id, and perhaps a cancellation does. */
+  /** Two versions of a table with three parts compete for one id, and perhaps a cancellation does. */
   async tables(world) {
     world.start(3, 3, false);
     if (world.random() < 0.5) world.freeze(world.nodes[0], "cut");
-    for (const order of [world.order(10, 201, "table"), world.order(10, 201, "table")]) world.open().pay(order);
-    if (world.random() < 0.3) world.open().pay(world.orders[0], true, true);
+    for (const order of [world.order(10, 401, "table"), world.order(10, 401, "table")]) world.open().pay(order);
+    await world.wait(world.pick([0, 500, 1500, 3000]));
+    if (world.random() < 0.7) world.open().pay(world.orders[0], true, true);
+    await world.finish();
+  },
+
+  /** Two devices have one table in different sequences. They pay, cancel and pay the rest, and every payee must get its amount once. */
+  async rests(world) {
+    world.start(3, 3, false);
+    if (world.random() < 0.5) world.freeze(world.nodes[0], "cut");
+    const order = world.order(10, 401, "table"), { payees } = order.wanted.order;
+    for (const rows of [payees, payees.toReversed()]) world.open().complete(order, { payees: rows, outputs: rows });
     await world.finish();
   },
 

@@ -7,6 +7,7 @@
   const feed = {
     /** @type {"starting" | "healthy" | "slow" | "failover" | "healed" | "stalled" | "unreachable"} */
     scene: "starting",
+    hasLoss: false,
     blocksPerSecond: 5,
     paymentsPerSecond: 20,
   };
@@ -90,7 +91,7 @@
       name: `gateway-${i + 1}`, is_gateway: true, grains: { Peer: 101, PhaseMerge: 2 }, peers: 101, phases: 96, sent: 17e5, bandwidth: 2e7,
     }));
     const compute = list(2, i => ({ name: `compute-${i + 1}`, is_gateway: false, grains: chain }));
-    const lost = scene === "failover" || scene === "healed" ? [compute[0].name] : [];
+    const lost = scene === "failover" || scene === "healed" || feed.hasLoss ? [compute[0].name] : [];
     send("cluster", { silos: [...gateways, ...compute.slice(lost.length)], lost });
   }
 

@@ -82,7 +82,7 @@ public sealed class PaymentTests
 
     [Fact]   // spec/chain 7.3
     public void An_amount_over_21_million_BLOOM_is_rejected() => AssertRefused(
-        PaymentFault.AmountTooLarge, "the amount is 21000000.00000001 coins, and the most is 21000000.00000000 (rule 3)",
+        PaymentFault.AmountTooLarge, "the amount is 21000000.00000001 coins, and the most is 21000000.00000000",
         [Purses.Coin(Constants.MaxAmount, 1), Purses.Coin(Constants.MaxAmount, 2)], Constants.MaxAmount + 1, PaymentFee.Fixed(0));
 
     [Fact]   // spec/wire-protocol 2: a TX has at most 100 000 bytes

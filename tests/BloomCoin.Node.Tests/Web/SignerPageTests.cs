@@ -1,0 +1,126 @@
+using System.Runtime.Versioning;
+using System.Text;
+using BloomCoin.Api;
+using BloomCoin.Chain;
+using BloomCoin.Keys;
+using Microsoft.Playwright;
+using static Microsoft.Playwright.Assertions;
+
+namespace BloomCoin.Node.Tests.Web;
+
+/// <summary>The pages of an address whose signers change.</summary>
+[UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
+[Collection<ShopNode>]
+[Trait("Needs", "Browser")]
+public sealed class SignerPageTests(ShopNode shop) : IDisposable
+{
+    private const ulong Coin = ShopNode.Coin;
+
+    private readonly PrivateKey _payer = PrivateKey.Generate(), _payee = PrivateKey.Generate();
+
+    public void Dispose()
+    {
+        _payer.Dispose();
+        _payee.Dispose();
+    }
+
+    [Fact]
+    public async Task The_wallet_replaces_its_key_only_with_a_saved_one_and_the_old_key_is_told_why_it_cannot_pay()
+    {
+        await shop.Pay(new Payee(_payer.Address, 30 * Coin));
+        await using Browser phone = await shop.OpenPhone(_payer, "/wallet"), thief = await shop.OpenPhone(_payer, "/wallet");
+        var file = await Prepare(phone);
+        await phone.Page.Locator("#rekey-now").ClickAsync();
+        await phone.Page.Locator("#rekey").WaitForAsync();
+        Assert.Equal(file, await phone.Page.EvaluateAsync<string>("localStorage['bloomcoin.key']"));
+        await Expect(phone.Page.Locator("#address")).ToHaveTextAsync(AddressText.Format(_payer.Address));
+        await phone.Order(_payee.Address, "2");
+        await phone.Confirm();
+
+        await thief.Shows("#powerless", "the signers were changed in block");
+        await thief.SaveBothSchemes("wallet-replaced");
+        await thief.Order(_payee.Address, "3");
+        await thief.Shows("#checkout .fault:visible", "can neither pay nor cancel");
+        await Expect(thief.Page.Locator("#confirm")).ToBeDisabledAsync();
+
+        var key = file.Split('\n').Single(line => line.StartsWith("key ", StringComparison.Ordinal))[4..];
+        await thief.Visit($"/address/{_payer.Address}");
+        await thief.Shows("#signers", AddressText.Format(Hash256.Parse(key)));
+        await thief.Shows(".history .purpose", "new signers: one key");
+        await thief.SaveBothSchemes("address-signers");
+        await thief.AssertAccessible();
+        await thief.Page.Locator(".history tr:has(.purpose) a[href^=tx]").ClickAsync();
+        await thief.Shows("#page h1", "Record of signers");
+        await thief.Shows(".record", AddressText.Format(Hash256.Parse(key)));
+        await Expect(thief.Page.Locator($".flow bdi, .flow a[href^=address]:not([href='address/{_payer.Address}'])")).ToHaveCountAsync(0);
+        await thief.SaveBothSchemes("payment-signers");
+    }
+
+    [Fact]
+    public async Task A_page_that_is_closed_during_the_change_takes_the_new_key_at_its_next_visit()
+    {
+        await shop.Pay(new Payee(_payer.Address, 30 * Coin));
+        await using var phone = await shop.OpenPhone(_payer, "/wallet");
+        var file = await Prepare(phone);
+        await phone.Page.RouteAsync(WalletSteps.Submissions, route => route.AbortAsync());
+        var lost = await phone.Page.RunAndWaitForRequestAsync(() => phone.Page.Locator("#rekey-now").ClickAsync(), WalletSteps.Submissions);
+        await phone.Visit("/wallet");
+        await phone.Shows("#rekeying", "You have begun to replace this key");
+        await phone.Leave();
+        await phone.Page.UnrouteAllAsync();
+        using var late = new StringContent(lost.PostData!, null, "application/json");
+        await shop.Api.Status(HttpMethod.Post, "transactions", late);
+        await Eventually.True("the change is final", async () =>
+            (await shop.Api.Get($"addresses/{_payer.Address}/history", ApiJson.Default.HistoryPage)).Transactions[0]
+                is { Signers: not null, Final: true });
+
+        await phone.Visit("/wallet");
+        await phone.Page.Locator("#rekey").WaitForAsync();
+        Assert.Equal(file, await phone.Page.EvaluateAsync<string>("localStorage['bloomcoin.key']"));
+    }
+
+    [Theory, InlineData(1), InlineData(2)]
+    public async Task One_of_three_keys_pays_if_one_is_enough_and_otherwise_names_the_command(int threshold)
+    {
+        await shop.Pay(new Payee(_payer.Address, 30 * Coin));
+        using PrivateKey second = PrivateKey.Generate(), third = PrivateKey.Generate();
+        PrivateKey[] keys = [.. ((PrivateKey[])[_payee, second, third]).OrderBy(key => $"{key.Address}", StringComparer.Ordinal)];
+        await using var first = await shop.OpenPhone(_payer, "/wallet");
+        await first.Page.EvaluateAsync("""
+            async ([threshold, ...keys]) => {
+              const [{ load }, { send }, { writeRecord }] =
+                await Promise.all(["/keys.js", "/order.js", "/signers.js"].map(one => import(one)));
+              const signer = await load(), payees = [{ address: signer.address, amount: 1 }];
+              const order = { payees, outputs: [...payees, ...writeRecord({ threshold: Number(threshold), keys })] };
+              await send({ id: "board", payer: signer.address, order, amount: 1n }, { signer });
+            }
+            """, (string[])[$"{threshold}", .. keys.Select(key => $"{key.Address}")]);
+
+        using var last = keys[^1].For(_payer.Address);
+        await using var phone = await shop.OpenPhone(last, $"/wallet#{new PaymentRequest(shop.Treasury) { Amount = Coin }}");
+        if (threshold == 1) await phone.Confirm();
+        else await phone.Shows(".fault:visible", "2 of 3 keys, and this page has one. Write the order into a file with bloom pay");
+        Assert.Equal(threshold == 1 ? 29 : 30, await shop.BalanceOf(_payer.Address));
+    }
+
+    /// <summary>Goes up to the button that replaces the key, and returns the text of the new key's file.</summary>
+    private static async Task<string> Prepare(Browser phone)
+    {
+        var old = await phone.Page.EvaluateAsync<string>("localStorage['bloomcoin.key']");
+        await phone.Page.Locator("#rekey").ClickAsync();
+        var saved = await phone.Page.RunAndWaitForDownloadAsync(() => phone.Page.Locator("#save-new").ClickAsync());
+        var text = await File.ReadAllTextAsync(await saved.PathAsync());
+        foreach (var wrong in (string[])[old, text[..^10]])
+        {
+            await Choose(wrong);
+            await phone.Shows("#rekeying .fault", "This is not the file of the new key");
+        }
+
+        await phone.SaveBothSchemes("wallet-rekey");
+        await Choose(text);
+        return text;
+
+        Task Choose(string content) => phone.Page.Locator("#new-file")
+            .SetInputFilesAsync(new FilePayload { Name = "new.key", MimeType = "text/plain", Buffer = Encoding.UTF8.GetBytes(content) });
+    }
+}
