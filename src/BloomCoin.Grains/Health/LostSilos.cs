@@ -56,7 +56,7 @@ public sealed class LostSilos(IClusterMembershipService membership, Func<SiloAdd
             var status = now.GetValueOrDefault(address)?.Status;
             if (status == SiloStatus.Active) continue;
             _absent.RemoveAll(other => other.Name == silo.Name);
-            _absent.Add(new AbsentSilo(silo.Name, (int)(silo.Roles ?? 0), time.GetUtcNow(), IsLost: status == SiloStatus.Dead));
+            _absent.Add(new AbsentSilo(silo.Name, (int?)silo.Roles ?? 0, time.GetUtcNow(), IsLost: status == SiloStatus.Dead));
         }
 
         _version = version;
