@@ -291,7 +291,8 @@ internal sealed class PoolAdmission(
         {
             Claim = candidate.Claim,
             IsContested = candidate.IsContested,
-            Signers = VerifiedSigners.Of(candidate, coins),
+            Signers = VerifiedSigners.Of(
+                [.. candidate.Transaction!.Inputs.Select(input => coins.Find(input.Spends).Coin.Address)], candidate.LabelledKeys),
             ValidFrom = Math.Max(
                 coins.FindLowestHeight(candidate.Transaction!),
                 SignerRecord.IsIn(candidate.Transaction!) ? network.Definition?.SignersFrom ?? 0 : 0),

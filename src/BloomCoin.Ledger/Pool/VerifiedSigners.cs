@@ -8,12 +8,9 @@ namespace BloomCoin.Ledger.Pool;
 /// <param name="Keys">The <see cref="SignerRules.LabelledKeys"/> by which its signatures are valid.</param>
 internal readonly record struct VerifiedSigners(Hash256[] Owners, Hash256[] Keys)
 {
-    /// <summary>Returns those of an accepted candidate.</summary>
-    public static VerifiedSigners Of(CandidateTransaction candidate, BatchCoins coins)
-    {
-        Hash256[] owners = [.. candidate.Transaction!.Inputs.Select(input => coins.Find(input.Spends).Coin.Address)];
-        return new(owners.Length > 1 && !owners.AsSpan().ContainsAnyExcept(owners[0]) ? [owners[0]] : owners, candidate.LabelledKeys);
-    }
+    /// <summary>Keeps only one of the owners of the inputs if all are the same.</summary>
+    public static VerifiedSigners Of(Hash256[] owners, Hash256[] keys) =>
+        new(owners.Length > 1 && !owners.AsSpan().ContainsAnyExcept(owners[0]) ? [owners[0]] : owners, keys);
 
     /// <summary>Returns whether the transaction is still signed under some signers, which must include those of <see cref="Owners"/>.</summary>
     public bool Hold(Transaction transaction, IReadOnlyDictionary<Hash256, SignerChange> signers)

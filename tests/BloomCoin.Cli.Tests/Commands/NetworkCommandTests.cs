@@ -72,6 +72,21 @@ public sealed class NetworkCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task First_coins_of_several_signers_have_an_output_for_each_signature_and_an_address_that_wallets_pay()
+    {
+        var signers = new SignerSet(2, Enumerable.Range(0, 3).Select(number => TestBlocks.VectorKey(number).Address));
+        var (keys, address) = (string.Join(',', signers.Keys), signers.DeriveAddress());
+        foreach (var wrong in (string[])[$"4:{keys}=5", $"x:{keys}=5", $"2:{keys},{signers.Keys[0]}=5", $"2:{keys}0=5", $"2:{keys}=0.00000001"])
+            Assert.Equal(2, await _app.Run("network", "new", Folder, "--sealers", "1", "--allocate", wrong));
+
+        Assert.Equal(0, await _app.Run("network", "new", Folder, "--sealers", "1", "--allocate", $"2:{keys}=0.00000005"));
+        var network = NetworkDefinition.Parse(await File.ReadAllBytesAsync(Path.Combine(Folder, "network.json")));
+        Assert.Equal([new(2, address), new(3, address)], network.Allocations);
+        Assert.Equal(signers, network.FirstSigners[address]);
+        Assert.Equal($"2 of 3 keys sign for {address} at first", _app.Fact("shared"), ignoreCase: true);
+    }
+
+    [Fact]
     public async Task A_table_of_allocations_is_read_in_the_symbol_of_the_new_network_and_says_what_was_ignored()
     {
         var table = _app.PathOf("owners.csv");

@@ -120,6 +120,28 @@ public sealed class SignerChangeTests : IAsyncLifetime
         Assert.Contains("needs the signatures of 2 of 3 keys", (await Submit(twice)).Reason, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task First_signers_spend_their_allocation_and_can_be_replaced()
+    {
+        var address = Pair.DeriveAddress();
+        await using var scene = await PoolScene.Start(ChainParameters.Sealed(Owner.NetworkOf(_scene.Miner).Definition! with
+        {
+            HasSigners = true,
+            Allocations = [new(5000, address), new(5000, address)],
+            FirstSigners = new Dictionary<Hash256, SignerSet> { [address] = Pair },
+        }));
+        var unsigned = Transaction.Create(
+            [.. Enumerable.Range(0, 2).Select(index => new TransactionInput(new(scene.Network.GenesisTransaction!.Id, (uint)index), default))],
+            [new Mark(1, 1).ToOutput(), new(9000, address), .. SignerRecord.Write(Second)]);
+        var change = Keyring.Sign(unsigned, address, Pair, [Pair.Keys[0], Pair.Keys[2]]);
+        var verdicts = await scene.Submit(Keyring.Sign(unsigned, address, Pair, [Pair.Keys[0]]), change);
+        Assert.Equal([SubmitOutcome.Invalid, SubmitOutcome.Accepted], verdicts.Select(verdict => verdict.Outcome));
+
+        await scene.Append(scene.Branch.Mine(1, change), 21);
+        var next = Transaction.Create([new(new(change.Id, 1), default)], [new(8000, address)]);
+        Assert.Equal(SubmitOutcome.Accepted, (await scene.Submit(Keyring.Sign(next, address, Second, Second.Keys)))[0].Outcome);
+    }
+
     private Task Set(SignerSet signers) => _scene.Append(Branch.Extend(1).Mine(1, Spend(1, signers: null, sets: signers)), 21);
 
     private async Task<SubmitVerdict> Submit(Transaction transaction) => (await _scene.Submit(Peer, transaction))[0];

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Net;
 using BloomCoin.Chain;
-using BloomCoin.Cli.Http;
 using BloomCoin.Cli.Commands.Network;
+using BloomCoin.Cli.Http;
 using BloomCoin.Cli.Terminal;
 
 namespace BloomCoin.Cli.Commands.Accounts;

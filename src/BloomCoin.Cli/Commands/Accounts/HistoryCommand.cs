@@ -1,8 +1,8 @@
 using System.CommandLine;
+using BloomCoin.Cli.Commands.Network;
 using BloomCoin.Cli.Commands.Peers;
 using BloomCoin.Cli.Commands.Queries;
 using BloomCoin.Cli.Http;
-using BloomCoin.Cli.Commands.Network;
 using BloomCoin.Cli.Terminal;
 using BloomCoin.Keys;
 using static System.FormattableString;
