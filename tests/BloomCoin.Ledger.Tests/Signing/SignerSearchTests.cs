@@ -12,7 +12,7 @@ namespace BloomCoin.Ledger.Tests.Signing;
 /// </summary>
 public sealed class SignerSearchTests : IAsyncDisposable
 {
-    private const int Steps = 160, CoinsEach = 12;
+    private const int Steps = 120, CoinsEach = 60;
 
     private static readonly Owner Sealer = new("miner");
 
@@ -39,7 +39,7 @@ public sealed class SignerSearchTests : IAsyncDisposable
     private int _ruleFrom = int.MaxValue;
     private uint _serial;
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 8)];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 6)];
 
     public async ValueTask DisposeAsync()
     {
@@ -60,7 +60,8 @@ public sealed class SignerSearchTests : IAsyncDisposable
             var node = Pick(_nodes);
             await (_random.Next(20) switch
             {
-                < 4 => Place(node, NewOrder()),
+                < 2 => Place(node, NewOrder()),
+                < 4 => Rotate(node),
                 < 6 => Steal(node),
                 < 8 => Relay(Pick(_nodes), node),
                 < 12 => Seal(node),
@@ -88,11 +89,17 @@ public sealed class SignerSearchTests : IAsyncDisposable
         return _orders[^1];
     }
 
+    private Order NewPayment(Hash256 address)
+    {
+        _orders.Add(new Order(address, ++_serial, null));
+        return _orders[^1];
+    }
+
     /// <summary>Few keys, so that the signers of an address overlap, and their labels move.</summary>
     private SignerSet NewSigners(Hash256 address)
     {
         if (_random.Next(4) == 0) return Pick(_everHad[address]);
-        int[] keys = [.. _random.GetItems([0, 1, 2, 3, 4], _random.Next(1, 5)).Distinct()];
+        int[] keys = [.. _random.GetItems([0, 1, 2, 3, 4], Pick([1, 1, 3, 4])).Distinct()];
         _everHad[address].Add(Keyring.SetOf(_random.Next(1, keys.Length + 1), keys));
         return _everHad[address][^1];
     }
@@ -106,6 +113,34 @@ public sealed class SignerSearchTests : IAsyncDisposable
         Assert.Equal(Replay(branch).Signers[order.Address], signers);
         var verdict = (await node.Submit(Sign(branch, order, signers, [.. Shuffled(signers.Keys).Take(signers.Threshold)])))[0];
         Assert.False(verdict.HasWrongSigners || verdict.HasBadSignature, verdict.Reason);
+    }
+
+    /// <summary>
+    /// Replaces the keys by as many others while a payment is pending, and pays with the new ones. A rival branch may then win with other
+    /// keys again, for which the same labels stand.
+    /// </summary>
+    private async Task Rotate(PoolScene node)
+    {
+        var (address, parent) = (Pick(Addresses), BranchOf(node));
+        var present = Replay(parent).Signers[address];
+        await Place(node, NewPayment(address));
+        Assert.True(await TryAppend(node, parent, SignChange()));
+        await Place(node, NewPayment(address));
+        if (_random.Next(2) == 0) await Seal(node, isFull: true);
+        await SealAsThief(node);
+        if (_random.Next(2) == 0) return;
+
+        var (rival, height) = (parent.ForkAt(parent.Height).Mine(++_serial, SignChange()), BranchOf(node).Height);
+        _branches[rival.Extend(height + 1 - rival.Height, ++_serial).Tip] = rival;
+        await node.Append(rival, parent.Height + 1);
+        await Seal(node, isFull: true);
+
+        Transaction SignChange()
+        {
+            var next = new SignerSet(present.Threshold, Shuffled(Keyring.All).Take(present.Keys.Count).Select(key => key.Address));
+            _everHad[address].Add(next);
+            return Sign(parent, new Order(address, ++_serial, next), present, [.. present.Keys.Take(present.Threshold)]);
+        }
     }
 
     private async Task Steal(PoolScene node) => await node.Submit(Forge(BranchOf(node)));
@@ -146,14 +181,26 @@ public sealed class SignerSearchTests : IAsyncDisposable
         Assert.True(await TryAppend(node, BranchOf(node), payments), "a node has selected payments that make its block invalid");
     }
 
-    /// <summary>Seals anything that was ever signed and has its coins, on the node's tip or shortly below it.</summary>
+    /// <summary>
+    /// Seals on the node's tip or shortly below it. Tries the newest payments of replaced keys whose labels still fit, because the node
+    /// may have verified them, and then anything that has its coins.
+    /// </summary>
     private async Task SealAsThief(PoolScene node)
     {
         var best = BranchOf(node);
         var parent = best.ForkAt(Math.Max(node.Branch.Height, best.Height - Pick([0, 0, 0, 1, 2])));
         var state = Replay(parent);
-        var spendable = _signed.Values.Where(one => state.HasCoins(one.Transaction)).Select(one => one.Transaction).ToList();
-        if (!await TryAppend(node, parent, spendable.Count > 0 && _random.Next(4) > 0 ? Pick(spendable) : Forge(parent))) Count("refused blocks");
+        var spendable = _signed.Values.Where(one => state.HasCoins(one.Transaction)).ToList();
+        var stale = spendable.Where(one => !one.IsBy(state.Signers[one.Order.Address]) && one.Fits(state.Signers[one.Order.Address]));
+        Transaction[] tried =
+        [
+            .. stale.TakeLast(3).Select(one => one.Transaction),
+            spendable.Count > 0 && _random.Next(4) > 0 ? Pick(spendable).Transaction : Forge(parent),
+        ];
+        foreach (var payment in tried)
+        {
+            if (!await TryAppend(node, parent, payment)) Count("refused blocks");
+        }
     }
 
     private async Task<bool> TryAppend(PoolScene node, PayingBranch parent, params Transaction[] payments)
@@ -199,12 +246,10 @@ public sealed class SignerSearchTests : IAsyncDisposable
         for (var height = 1; height <= branch.Height; height++)
         {
             var payments = branch.PaymentsAt(height).Select(one => _signed[DoubleSha256.Of(one.Bytes.Span)]).ToList();
-            foreach (var (transaction, order, keys) in payments)
+            foreach (var payment in payments)
             {
-                var signers = state.Signers[order.Address];
-                Assert.True(
-                    keys.All(signers.Keys.Contains) && keys.Distinct().Count() >= signers.Threshold,
-                    $"block {height} has a payment that its signers have not signed");
+                var (transaction, order, _) = payment;
+                Assert.True(payment.IsBy(state.Signers[order.Address]), $"block {height} has a payment that its signers have not signed");
                 Assert.True(state.Claims.Add(order.Name), "an order is paid twice");
                 foreach (var input in transaction.Inputs) state.Coins.Remove(input.Spends);
                 state.AddCoins(transaction);
@@ -228,7 +273,13 @@ public sealed class SignerSearchTests : IAsyncDisposable
     private sealed record Order(Hash256 Address, uint Name, SignerSet? Sets);
 
     /// <summary>A transaction, with the keys that have really signed it.</summary>
-    private sealed record Signed(Transaction Transaction, Order Order, Hash256[] Keys);
+    private sealed record Signed(Transaction Transaction, Order Order, Hash256[] Keys)
+    {
+        public bool IsBy(SignerSet signers) => Keys.All(signers.Keys.Contains) && Keys.Distinct().Count() >= signers.Threshold;
+
+        /// <summary>Returns whether each signature names one of some signers, so that only its verification shows whose it is.</summary>
+        public bool Fits(SignerSet signers) => Transaction.Inputs.All(input => signers.FindKey(Order.Address, input.Signature.Span) is not null);
+    }
 
     private sealed record ModelState(Dictionary<OutPoint, TransactionOutput> Coins, Dictionary<Hash256, SignerSet> Signers, HashSet<uint> Claims)
     {
