@@ -11,8 +11,9 @@ network, told, cancelled = os.environ.get("BLOOM_GENESIS", "").strip().lower(), 
 blanks = "".join(letter for letter in map(chr, range(0x3001)) if letter.isspace() and not "\x1c" <= letter <= "\x1f")
 joined = re.compile("[\xc0-\u0233\u0386-\u03ce\u0400-\u04f9\u1e00-\u1ef9\u304c-\u30fe\uac00-\ud7a3]")
 nfc, nfd = (lambda text: unicodedata.normalize("NFC", text)), (lambda text: unicodedata.normalize("NFD", text))
-fields = dict(line.split() for line in open("my.key") if line.startswith(("address", "seed")))
+fields = dict(line.split() for line in open("my.key") if line.startswith(("address", "key", "seed")))
 key, me = Ed25519PrivateKey.from_private_bytes(bytes.fromhex(fields["seed"])), fields["address"]
+public = fields.get("key", me)   # after bloom rekey, the key signs for an address that is not its own
 
 def ask(path, body=None):   # returns the answer with its status, which is 0 if there is none
     global network, told
@@ -69,7 +70,9 @@ def sign(funds, mark, payee, units):   # returns the bytes, or None if the coins
     inputs = [bytes.fromhex(coin["output"][:64]) + struct.pack("<I", int(coin["output"][65:])) for coin in coins]
     head = os.urandom(4) + struct.pack("<I", len(inputs))   # a random version makes each payment a transaction of its own
     tail = struct.pack("<I", len(paid)) + b"".join(struct.pack("<Q", amount) + bytes.fromhex(to) for amount, to in paid) + bytes(4)
-    return (head + b"".join(one + key.sign(head + b"".join(inputs) + tail) for one in inputs) + tail).hex()
+    signature = bytearray(key.sign(head + b"".join(inputs) + tail))
+    if public != me: signature[63] |= 0x80 | funds["signers"]["keys"].index(public) << 4   # names the key among the signers
+    return (head + b"".join(one + signature for one in inputs) + tail).hex()
 
 def settle(id, digest, payee, units):   # returns the final claim of the id, whoever has signed it
     name, record, is_checked, is_sent, denials = name_of(normalise(id)), name_of("bloom: predecessor 1"), False, False, 0
@@ -93,9 +96,13 @@ def settle(id, digest, payee, units):   # returns the final claim of the id, who
         if normalise(id).startswith("bloom:"): stop("an id must not begin with bloom:")
         if record in claims: stop("this key has succeeded another one, so pay with bloom")
         if not answer["may_pay"]: stop("the token has no right to pay")
-        hex = sign(answer, name + digest, payee, units)
-        denials = 0 if hex or answer["waiting"] else denials + (not answer["behind"])   # a node may be behind, and not know it yet
-        if denials == 4: stop("not enough coins can be spent now")
+        if answer.get("pending_signers"): continue
+        signers = answer.get("signers") or {"threshold": 1, "keys": [me]}
+        fault = (f"this key does not sign for {me}: use one that bloom balance lists as a signer" if public not in signers["keys"]
+                 else f"{me} needs several signatures: use bloom pay or bloom cancel with --draft" if signers["threshold"] > 1 else None)
+        hex = None if fault else sign(answer, name + digest, payee, units)
+        denials = 0 if hex or answer["waiting"] and not fault else denials + (not answer["behind"])   # a node may be behind unawares
+        if denials == 4: stop(fault or "not enough coins can be spent now")
         if not hex or answer.get("must_wait") or not submits: continue
         answer = ask("/transactions", {"hex": hex})
         is_sent = is_sent or not (is_malformed(answer) or is_final(answer.get("rival")))

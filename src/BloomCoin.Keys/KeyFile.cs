@@ -55,7 +55,7 @@ public static class KeyFile
         Encoding.UTF8.GetBytes($"# BloomCoin key: an SSH agent signs for the address\naddress {address}\nagent {socket}\n")));
 
     /// <summary>Makes an existing file name the address of <paramref name="key"/>, and returns when that is on the disk.</summary>
-    /// <remarks>One write replaces the content, so the file keeps its owner, its permissions and its links. No password is needed.</remarks>
+    /// <remarks>One write replaces the content, so the file keeps its owner, its permissions and its links.</remarks>
     /// <param name="path">The file from which the key was read.</param>
     /// <param name="key">The result of <see cref="PrivateKey.For"/>.</param>
     internal static void SetAddress(string path, PrivateKey key)

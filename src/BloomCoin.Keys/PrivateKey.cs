@@ -28,7 +28,7 @@ public sealed class PrivateKey : IDisposable
         Address = PublicKey = new Hash256(key.PublicKey.Export(KeyBlobFormat.RawPublicKey));
     }
 
-    /// <summary>The address that pays and is paid: <see cref="PublicKey"/>, unless the key file or <see cref="For"/> names another.</summary>
+    /// <summary>The address that pays: <see cref="PublicKey"/>, unless the key file or <see cref="For"/> names another.</summary>
     public Hash256 Address { get; private set; }
 
     /// <summary>The Ed25519 public key, by which an address names its signers.</summary>

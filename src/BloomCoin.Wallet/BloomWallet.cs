@@ -3,15 +3,16 @@ using BloomCoin.Chain;
 using BloomCoin.Keys;
 using BloomCoin.Wallet.Journals;
 using BloomCoin.Wallet.Paying;
+using BloomCoin.Wallet.Signing;
 
 namespace BloomCoin.Wallet;
 
-/// <summary>Pays from one key, each order exactly once (spec/payments 4), and follows the payments to that key.</summary>
+/// <summary>Pays from one address, each order exactly once (spec/payments 4), and follows the payments to that address.</summary>
 /// <remarks>
 /// The network remembers the ids, so any number of programs can share a key and nothing else. All members are thread-safe. Disposing the
 /// wallet does not dispose its node, key or journal.
 /// </remarks>
-public sealed class BloomWallet : IDisposable
+public sealed partial class BloomWallet : IDisposable
 {
     /// <summary>The most characters of an id.</summary>
     public const int MaxIdLength = Marks.MaxIdLength;
@@ -23,7 +24,7 @@ public sealed class BloomWallet : IDisposable
 
     private readonly Lock _lock = new();
     private readonly IWalletNode _node;
-    private readonly PrivateKey _key;
+    private readonly Keyring _key;
     private readonly IPaymentJournal? _journal;
     private string? _journalWarning;
 
@@ -40,10 +41,29 @@ public sealed class BloomWallet : IDisposable
     /// <param name="key">The key that pays.</param>
     /// <param name="journal">The journal of the ids that were paid without marks; null if there are none.</param>
     public BloomWallet(NodeApi node, PrivateKey key, IPaymentJournal? journal)
-        : this(new HttpWalletNode(node), key, journal) => (Time, OnNote) = (node.Reader.Time, node.OnNote);
+        : this(node, key.Address, [key], journal)
+    {
+    }
 
-    internal BloomWallet(IWalletNode node, PrivateKey key, IPaymentJournal? journal = null) =>
-        (_node, _key, _journal) = (node, key, journal);
+    /// <summary>Creates a wallet for an address with several signers. Without enough of their keys, it works with drafts.</summary>
+    /// <param name="node">The node.</param>
+    /// <param name="address">The address that pays.</param>
+    /// <param name="keys">The keys at hand, whatever addresses they name.</param>
+    public BloomWallet(NodeApi node, Hash256 address, IEnumerable<PrivateKey> keys)
+        : this(node, address, keys, journal: null)
+    {
+    }
+
+    internal BloomWallet(NodeApi node, Hash256 address, IEnumerable<PrivateKey> keys, IPaymentJournal? journal)
+        : this(new HttpWalletNode(node), address, keys, journal) => (Time, OnNote) = (node.Reader.Time, node.OnNote);
+
+    internal BloomWallet(IWalletNode node, PrivateKey key, IPaymentJournal? journal = null)
+        : this(node, key.Address, [key], journal)
+    {
+    }
+
+    internal BloomWallet(IWalletNode node, Hash256 address, IEnumerable<PrivateKey> keys, IPaymentJournal? journal = null) =>
+        (_node, _key, _journal) = (node, new Keyring(address, [.. keys]), journal);
 
     /// <summary>The clock for pauses and time limits.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
@@ -157,7 +177,7 @@ public sealed class BloomWallet : IDisposable
         await CheckNetwork(order, rounds, cancellation);
         var funds = await rounds.Ask(() => Funds.Read(Payer, UInt128.Zero, order, cancellation), cancellation);
         var payment = funds.PayUnmarked();
-        return new PayoutPart(_key.Sign(payment.Transaction), 0, order.Payees.Count)
+        return new PayoutPart(funds.Sign(payment), 0, order.Payees.Count)
         {
             Amount = payment.Inputs - payment.Fee - payment.Change,
             Fee = payment.Fee,

@@ -80,6 +80,10 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
         return found?.Block?.IsFinal() == true;
     }
 
+    public async Task<bool> IsFinal(int height, CancellationToken cancellation) =>
+        (await Get(FormattableString.Invariant($"blocks?before={height + 1}&limit=1"), ApiJson.Default.BlockPage, cancellation)).Blocks
+            is [{ Confirmations: null or { Final: true } } block] && block.Height == height;
+
     public async Task<Transaction?> Read(Hash256 txid, CancellationToken cancellation)
     {
         try

@@ -44,6 +44,9 @@ internal interface IWalletNode
     /// </summary>
     Task<bool> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation);
 
+    /// <summary>Returns whether the best chain has a final block at a height above 0.</summary>
+    Task<bool> IsFinal(int height, CancellationToken cancellation);
+
     /// <summary>Returns the fee of a transaction that the node has, in units; null if the node does not say.</summary>
     Task<ulong?> FindFee(Transaction transaction, CancellationToken cancellation);
 

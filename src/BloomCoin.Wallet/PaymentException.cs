@@ -24,6 +24,12 @@ public sealed class PaymentException : Exception
     /// <summary>Whether the caller lacks the right to pay. The order needs another token, not more money.</summary>
     public bool IsForbidden => InnerException is NodeException { IsForbidden: true };
 
+    /// <summary>Whether the wallet's keys do not sign for its address, or are too few, or a draft lacks signatures.</summary>
+    public bool LacksSigners { get; init; }
+
+    /// <summary>Whether a draft can no longer be completed. Write it anew with the same id.</summary>
+    public bool NeedsNewDraft { get; init; }
+
     /// <summary>What the call has spent on joining small coins, in units. The coins stay joined for the next call.</summary>
     public UInt128 JoinFee { get; internal set; }
 

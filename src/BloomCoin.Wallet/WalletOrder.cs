@@ -37,6 +37,9 @@ public sealed record WalletOrder
     [DataMember]
     public PaymentFee? Fee { get; init; }
 
+    /// <summary>The signers that the order gives its payer; null for a payment. The only payee has no reference then.</summary>
+    internal SignerSet? NewSigners { get; init; }
+
     /// <summary>Creates an order that pays everything that the key can spend, less the fee, in place of the payee's amount.</summary>
     public static WalletOrder All(Payee payee) => new([payee], paysAll: true);
 
@@ -44,6 +47,9 @@ public sealed record WalletOrder
         other is not null && (PaysAll, Fee) == (other.PaysAll, other.Fee) && Payees.SequenceEqual(other.Payees);
 
     public override int GetHashCode() => HashCode.Combine(Payees[0], Payees.Count, PaysAll, Fee);
+
+    /// <summary>Returns the outputs that follow the payee's, and set the new signers.</summary>
+    internal TransactionOutput[] ToRecord() => NewSigners is null ? [] : SignerRecord.Write(NewSigners);
 
     private static IReadOnlyList<Payee> Validate(IReadOnlyList<Payee> payees)
     {

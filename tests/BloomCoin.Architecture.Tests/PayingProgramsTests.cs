@@ -8,7 +8,7 @@ public sealed class PayingProgramsTests
 {
     private const string ImplicitUsings = "global using System; global using System.IO; global using System.Linq;";
 
-    [Theory, InlineData("docs/payments.md", 2), InlineData("src/BloomCoin.Wallet/README.md", 1)]
+    [Theory, InlineData("docs/payments.md", 2), InlineData("docs/treasury.md", 1), InlineData("src/BloomCoin.Wallet/README.md", 1)]
     [Trait("Needs", "Time")]
     public void Every_example_compiles_without_a_warning(string page, int examples)
     {

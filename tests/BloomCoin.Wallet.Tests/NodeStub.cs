@@ -39,6 +39,8 @@ internal abstract class NodeStub : IWalletNode
 
     public virtual Task<bool> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation) => Task.FromResult(false);
 
+    public Task<bool> IsFinal(int height, CancellationToken cancellation) => Task.FromResult(true);
+
     public virtual Task<TimeSpan?> FindBlockTime(CancellationToken cancellation) => Task.FromResult<TimeSpan?>(null);
 
     public virtual Task<bool> HasFeeRate(int height, CancellationToken cancellation) => Task.FromResult(false);

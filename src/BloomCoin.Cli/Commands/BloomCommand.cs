@@ -5,6 +5,7 @@ using BloomCoin.Cli.Commands.Network;
 using BloomCoin.Cli.Commands.Paying;
 using BloomCoin.Cli.Commands.Peers;
 using BloomCoin.Cli.Commands.Queries;
+using BloomCoin.Cli.Commands.Signing;
 using BloomCoin.Cli.Commands.Transfer;
 using BloomCoin.Cli.Http;
 
@@ -18,6 +19,7 @@ public static class BloomCommand
 
         Query:    status, tip, blocks, block, header, tx, mempool, phases, addresses
         Wallet:   keygen, address, balance, history, pay, order, cancel, request, send, receipt, verify
+        Signers:  rekey, signers, sign, submit
         Monitor:  watch, top, events
         Peers:    peers, peer, connect, disconnect, scores, bans, ban, unban
         Blocks:   import, export, backup
@@ -73,6 +75,10 @@ public static class BloomCommand
             SendCommand.Create(context, node),
             ReceiptCommand.Create(context, node),
             VerifyCommand.Create(context),
+            RekeyCommand.Create(context, node),
+            DraftCommands.CreateSigners(context, node),
+            SignCommand.Create(context),
+            DraftCommands.CreateSubmit(context, node),
             ImportCommand.Create(context, node),
             ExportCommand.Create(context, node),
             BackupCommand.Create(context, node),

@@ -10,8 +10,6 @@ namespace BloomCoin.Client;
 /// <summary>Makes receipts from the blocks and votes of a node (spec/payments 6). <see cref="Receipts"/> verifies them.</summary>
 public static class ReceiptReading
 {
-    private const string Changed = "the chain has changed while the receipt was made: ask again";
-
     /// <summary>Returns the receipt of a final transaction; or null, and why the node has none.</summary>
     public static async Task<(Receipt? Receipt, string? WhyNot)> FindReceipt(
         this IChainClient chain, Hash256 txid, CancellationToken cancellation = default)
@@ -33,17 +31,15 @@ public static class ReceiptReading
 
         // A block below the first votes can be replaced although it was final, and so can any block by a definition that names a parent.
         var headers = await ReadHeaders(chain, block, count, cancellation);
-        if (headers.Count < count || BlockHeader.HashOf(headers[^1]) != commits.Ballot.Block) return (null, Changed);
+        if (headers.Count < count || BlockHeader.HashOf(headers[^1]) != commits.Ballot.Block)
+            return (null, "the chain has changed while the receipt was made: ask again");
 
         var transactions = block.Parse().Transactions;
         var index = transactions.TakeWhile(transaction => transaction.Id != txid).Count();
         var receipt = Receipts.Create((await chain.GetIdentity(cancellation)).Genesis, transactions, index, headers, commits);
-        if (transactions[index] is { CreatesCoins: false, Inputs: [var first, ..] })
-        {
-            if (await chain.FindTransaction(first.Spends.TxId, cancellation) is not { } source) return (null, Changed);
+        if (transactions[index] is { CreatesCoins: false, Inputs: [var first, ..] }
+            && await chain.FindTransaction(first.Spends.TxId, cancellation) is { } source)
             receipt = receipt with { Source = Convert.ToHexStringLower(source.Bytes) };
-        }
-
         return (receipt.WithAmendments(amendments), null);
     }
 

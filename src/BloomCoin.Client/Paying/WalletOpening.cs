@@ -21,6 +21,11 @@ public static class WalletOpening
     public static BloomWallet OpenWallet(this IBloomClient node, PrivateKey key, Action<string>? onNote = null) =>
         new(new OrleansWalletNode(node), key) { OnNote = onNote };
 
+    /// <summary>Returns a wallet for an address and some of its signers' keys. Without enough of them, it works with drafts.</summary>
+    public static BloomWallet OpenWallet(
+        this IBloomClient node, Hash256 address, IEnumerable<PrivateKey> keys, Action<string>? onNote = null) =>
+        new(new OrleansWalletNode(node), address, keys) { OnNote = onNote };
+
     /// <summary>Returns a wallet that also knows the ids in a journal, which were paid without marks.</summary>
     public static BloomWallet OpenWallet(this IBloomClient node, PrivateKey key, IPaymentJournal journal) =>
         new(new OrleansWalletNode(node), key, journal);
@@ -81,6 +86,9 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
 
     public Task<bool> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation) =>
         Translate(FinalityWait.Of(node, TimeProvider.System).Wait(txid, longest, cancellation));
+
+    public async Task<bool> IsFinal(int height, CancellationToken cancellation) =>
+        await Translate(node.Chain.ListBlocks(height, 1, cancellation)) is [{ Confirmations: null or { IsFinal: true } }];
 
     public async Task<ulong?> FindFee(Transaction transaction, CancellationToken cancellation) =>
         TransactionFacts.Of(transaction, (await Translate(SpentOutputs.Resolve(node, [transaction], cancellation)))[0].Spent).Fee;

@@ -24,7 +24,7 @@ internal sealed class LibraryTypes(IEnumerable<ICodecSelector> selectors) : Type
     [
         typeof(PaymentNews), typeof(PaymentPosition), typeof(SiloView),
         typeof(Payout), typeof(PayoutEstimate), typeof(PayoutPart), typeof(ReceiptProof), typeof(OrderStatus), typeof(WalletOrder),
-        typeof(Payee), typeof(PaymentFee), typeof(PaymentRequest), typeof(Purse), typeof(SpendableCoin),
+        typeof(OrderDraft), typeof(Payee), typeof(PaymentFee), typeof(PaymentRequest), typeof(Purse), typeof(SpendableCoin),
         typeof(Block), typeof(BlockHeader), typeof(Transaction), typeof(TransactionInput), typeof(TransactionOutput),
         typeof(Ballot), typeof(Vote), typeof(NetworkChange), typeof(NetworkChangeFacts),
     ];

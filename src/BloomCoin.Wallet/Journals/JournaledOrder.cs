@@ -1,6 +1,7 @@
 using BloomCoin.Chain;
 using BloomCoin.Keys;
 using BloomCoin.Wallet.Paying;
+using BloomCoin.Wallet.Signing;
 using static BloomCoin.Wallet.Journals.JournalItem;
 
 namespace BloomCoin.Wallet.Journals;
@@ -132,12 +133,15 @@ internal sealed class JournaledOrder
         var (funds, _) = await payer.Node.GetFunds(payer.Key.Address, [UInt128.Zero], cancellation);
         var coins = funds.Outputs.Select(Funds.Convert).ToList();
         var fee = PaymentFee.PerByte(funds.FeeRate ?? Payment.DefaultFeeRate);
+        var signers = Keyring.ReadSigners(funds.Signers, payer.Key.Address);
         var own = new PaymentOrder(payer.Key.Address, 1, fee, payer.Key.Address)
         {
+            Threshold = signers.Threshold,
             Spends = [.. coins.Where(coin => coin.Output == cheap.Inputs[0].Spends)],
         };
-        if (own.Spends.Count > 0 && Payment.TryBuild(new Purse(coins).For(payer.Key), own, out var rival, out _))
-            await payer.Node.Submit(payer.Key.Sign(Payer.WithVersion(rival.Transaction, 1)), cancellation);
+        if (own.Spends.Count > 0 && payer.Key.FindFault(funds.Signers) is null
+            && Payment.TryBuild(new Purse(coins).For(payer.Key.Keys), own, out var rival, out _))
+            await payer.Node.Submit(payer.Key.Sign(Payer.WithVersion(rival.Transaction, 1), signers), cancellation);
     }
 
     private IEnumerable<Payee> ReadPayees() => _stored.All.SelectMany(part => Claim.ReadOutputs(part.Versions[0]).Take(part.Count));

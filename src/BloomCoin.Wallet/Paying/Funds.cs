@@ -1,11 +1,12 @@
 using System.Diagnostics.CodeAnalysis;
 using BloomCoin.Chain;
 using BloomCoin.Keys;
+using BloomCoin.Wallet.Signing;
 
 namespace BloomCoin.Wallet.Paying;
 
 /// <summary>Chooses the transactions that pay an order with what its key can spend now.</summary>
-internal sealed class Funds(AvailableFacts available, PrivateKey key, WalletOrder order, TimeSpan? blockTime)
+internal sealed class Funds(AvailableFacts available, Keyring key, WalletOrder order, TimeSpan? blockTime)
 {
     /// <summary>
     /// The inputs of a small join. Each signature covers all inputs, and blocks limit the signed bytes: a block has room for one join of
@@ -22,8 +23,10 @@ internal sealed class Funds(AvailableFacts available, PrivateKey key, WalletOrde
     /// </summary>
     private static readonly TimeSpan QuickBlocks = TimeSpan.FromSeconds(20);
 
-    private readonly Purse _purse = new Purse(available.Outputs.Select(Convert), available.Available).For(key);
+    private readonly Purse _purse = new Purse(available.Outputs.Select(Convert), available.Available).For(key.Keys);
     private readonly PaymentFee _fee = order.Fee ?? PaymentFee.PerByte(available.FeeRate ?? Payment.DefaultFeeRate);
+
+    private SignerSet Signers => field ??= Keyring.ReadSigners(available.Signers, key.Address);
 
     /// <summary>The name of the network if the key owns nothing there, as a key of another network does; otherwise null.</summary>
     private string? EmptyOn { get; init; }
@@ -89,26 +92,46 @@ internal sealed class Funds(AvailableFacts available, PrivateKey key, WalletOrde
 
             // Blocks confirm small joins while the next ones are made, and the first part before the others.
             if (JoinsInParallel || (paid == 1 && steps[^1].Part is not null))
-                purse = new Purse(purse.Largest.Select(coin => coin with { IsPending = false }), purse.Total).For(key);
+                purse = new Purse(purse.Largest.Select(coin => coin with { IsPending = false }), purse.Total).For(key.Keys);
         }
 
-        // The refusal of a later transaction would name what is left of the coins, and would know nothing of the payees before it.
-        if (refusal is not null && steps.Count > 0 && !order.PaysAll)
-        {
-            List<Payee> payees = [.. parts.SelectMany(part => part.Payees)];
-            var (held, needed) = (Amount.Format(_purse.Total), Amount.Format(Sum(payees)));
-            refusal = Insufficient($"all spendable outputs hold {held} coins, which is not enough for {needed} and the fees", payees);
-        }
-
+        if (refusal is not null && steps.Count > 0 && !order.PaysAll) refusal = InsufficientFor(parts);
         return steps;
     }
+
+    /// <summary>Returns transactions for some parts that others can sign at once: each one spends the change of the one before.</summary>
+    public List<FundsStep> Chain(IReadOnlyList<OrderPart> parts, uint version, out FundsRefusal? refusal)
+    {
+        // Only the listed coins have names.
+        var (steps, purse) = (new List<FundsStep>(), new Purse(_purse.Largest).For(key.Keys));
+        var needed = Sum(parts.SelectMany(part => part.Payees));
+        refusal = available.PendingSigners is not null ? new(Keyring.SignersChange, IsTemporary: true)
+            : HasUnlisted(_purse) && (order.PaysAll || (purse.Total <= needed && needed < _purse.Total))
+                ? new($"a draft spends only the {Payment.MaxInputs} largest coins, which hold {Amount.Format(purse.Total)}: "
+                    + "pay in smaller orders", IsTemporary: false)
+            : null;
+        for (var paid = 0; refusal is null && paid < parts.Count;)
+        {
+            var change = steps is [.., var last] ? last.Payment.ListChange() : [];
+            if (Next(purse, parts[paid], change, out refusal, keeps: paid < parts.Count - 1 ? 1 : 0) is not [var step]) break;
+            steps.Add(step with { Payment = step.Payment with { Transaction = Payer.WithVersion(step.Payment.Transaction, version) } });
+            (paid, purse) = (step.Part is null ? paid : paid + 1, purse.After(steps[^1].Payment));
+        }
+
+        if (refusal is not null && steps.Count > 0 && !order.PaysAll) refusal = InsufficientFor(parts);
+        return steps;
+    }
+
+    /// <summary>Signs a transaction with the keys that the address needs now.</summary>
+    public Transaction Sign(Payment payment) => key.Sign(payment.Transaction, Signers);
 
     /// <summary>Returns the one transaction that pays the whole order, without a mark.</summary>
     /// <exception cref="PaymentException">There is no such transaction.</exception>
     public Payment PayUnmarked()
     {
         if (Check([new(default, 0, order.Payees)], order) is { } fault) throw new PaymentException(fault);
-        if (TryPay(_purse, order.Payees, mark: null, required: [], out var payment, out var reason)) return payment;
+        if (key.FindFault(available.Signers) is { } lack) throw new PaymentException(lack) { LacksSigners = true };
+        if (TryPay(_purse, OrderFor(order.Payees), out var payment, out var reason)) return payment;
         throw new PaymentException(reason.Fault == PaymentFault.InsufficientFunds
             ? Insufficient(reason.Reason, order.Payees).Reason
             : "one transaction cannot pay this: it needs too many coins, or has too many payees");
@@ -128,7 +151,8 @@ internal sealed class Funds(AvailableFacts available, PrivateKey key, WalletOrde
 
     public PayoutEstimate Estimate(IReadOnlyList<OrderPart> parts)
     {
-        var refusal = Check(parts, order) is { } fault ? new FundsRefusal(fault, IsTemporary: false) : null;
+        var fault = Check(parts, order) ?? key.FindFault(available.Signers);
+        var refusal = fault is null ? null : new FundsRefusal(fault, IsTemporary: false);
         var steps = refusal is null ? Plan(parts, out refusal) : [];
         List<Payee> payees = [.. parts.SelectMany(part => part.Payees)];
         var usual = PaymentFee.PerByte(Math.Max(available.FeeRate ?? 0, Payment.DefaultFeeRate));
@@ -156,35 +180,54 @@ internal sealed class Funds(AvailableFacts available, PrivateKey key, WalletOrde
     /// <summary>Joins the confirmed coins in transactions that do not depend on each other.</summary>
     private List<FundsStep> SmallJoins(Purse purse) =>
     [
-        .. purse.Largest.Where(coin => !coin.IsPending).Chunk(SmallJoin).Select(coins => new Purse(coins).For(key))
-            .Select(coins => Payment.TryJoin(coins, key.Address, _fee, out var join) ? new FundsStep(join, Part: null) : null)
+        .. purse.Largest.Where(coin => !coin.IsPending).Chunk(SmallJoin).Select(coins => new Purse(coins).For(key.Keys))
+            .Select(coins => Payment.TryJoin(coins, JoinOrder(), out var join) ? new FundsStep(join, Part: null) : null)
             .OfType<FundsStep>(),
     ];
 
-    private bool TryPay(
-        Purse purse, IReadOnlyList<Payee> payees, Mark? mark, IReadOnlyList<SpendableCoin> required,
-        [NotNullWhen(true)] out Payment? payment, [NotNullWhen(false)] out PaymentRefusal? refusal)
+    private PaymentOrder JoinOrder() => new(key.Address, 0, _fee, key.Address) { Threshold = Signers.Threshold };
+
+    /// <param name="payees">The payees.</param>
+    /// <param name="keeps">The least number of coins in the change, whatever the threshold.</param>
+    private PaymentOrder OrderFor(IReadOnlyList<Payee> payees, int keeps = 0)
     {
-        var wanted = Payee.Order(payees, _fee, key.Address) with { Mark = mark, Spends = required };
+        var plain = Payee.Order(payees, _fee, key.Address) with { Threshold = Signers.Threshold, KeptCoins = keeps };
+        return order.NewSigners is { } next ? plain with { More = order.ToRecord(), KeptCoins = next.Threshold } : plain;
+    }
+
+    private bool TryPay(
+        Purse purse, PaymentOrder wanted, [NotNullWhen(true)] out Payment? payment, [NotNullWhen(false)] out PaymentRefusal? refusal)
+    {
         if (!order.PaysAll) return Payment.TryBuild(purse, wanted, out payment, out refusal);
         (payment, refusal) = (null, new(PaymentFault.InsufficientFunds, "not all coins can be spent now"));
         return available.Waiting == 0 && Payment.TryPayAll(purse, wanted, out payment, out refusal);
     }
 
-    private List<FundsStep> Next(Purse purse, OrderPart part, IReadOnlyList<SpendableCoin> required, out FundsRefusal? refusal)
+    private List<FundsStep> Next(
+        Purse purse, OrderPart part, IReadOnlyList<SpendableCoin> required, out FundsRefusal? refusal, int keeps = 0)
     {
         refusal = null;
-        if (TryPay(purse, part.Payees, part.Mark, required, out var payment, out var reason)) return [new(payment, part)];
+        var wanted = OrderFor(part.Payees, keeps) with { Mark = part.Mark, Spends = required };
+        if (TryPay(purse, wanted, out var payment, out var reason)) return [new(payment, part)];
         if (reason.Fault == PaymentFault.TooManyInputs)
         {
             if (JoinsInParallel && MayNeedUnlisted(purse) && SmallJoins(purse) is [_, ..] joins) return joins;
-            if (Payment.TryJoin(purse, key.Address, _fee, out var join)) return [new(join, Part: null)];
+            if (Payment.TryJoin(purse, JoinOrder() with { Spends = available.MustSpend is null ? required : [] }, out var join))
+                return [new(join, Part: null)];
         }
 
         refusal = reason.Fault == PaymentFault.InsufficientFunds
             ? Insufficient(reason.Reason, part.Payees)
             : new(reason.Reason, IsTemporary: false);
         return [];
+    }
+
+    /// <summary>Refuses several parts. The refusal of a later one would name only what is left of the coins.</summary>
+    private FundsRefusal InsufficientFor(IReadOnlyList<OrderPart> parts)
+    {
+        List<Payee> payees = [.. parts.SelectMany(part => part.Payees)];
+        var (held, needed) = (Amount.Format(_purse.Total), Amount.Format(Sum(payees)));
+        return Insufficient($"all spendable outputs hold {held} coins, which is not enough for {needed} and the fees", payees);
     }
 
     /// <summary>Adds to a reason which coins of the key cannot be spent now.</summary>

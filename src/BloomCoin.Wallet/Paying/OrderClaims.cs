@@ -106,6 +106,14 @@ internal sealed class OrderClaims(Claims claims, string id, JournaledOrder? jour
         return Set(number, claim);
     }
 
+    /// <summary>Returns the refusal of an order whose part has another final claim.</summary>
+    public PaymentException Taken(Claim claim) => claim.IsCancellation
+        ? new($"{id} was cancelled{claim.Block.Describe()}, and {Status!.Summarise()}") { Failure = PaymentFailure.Cancelled }
+        : new($"{id} has a payment with other payees, amounts or sequence{claim.Block.Describe()}: {Status!.Summarise()}")
+        {
+            Failure = PaymentFailure.OtherOrder,
+        };
+
     private OrderStatus Describe()
     {
         List<(Hash256 Txid, BlockPlaceFacts? Block, List<Payee> Payees)> sent =

@@ -1,16 +1,16 @@
 using BloomCoin.Chain;
-using BloomCoin.Keys;
+using BloomCoin.Wallet.Signing;
 
 namespace BloomCoin.Wallet.Paying;
 
 /// <summary>What the calls of one wallet share.</summary>
 /// <param name="Node">The node.</param>
-/// <param name="Key">The key that pays.</param>
+/// <param name="Key">The address that pays, and its keys.</param>
 /// <param name="Claims">The key's claims.</param>
 /// <param name="Coins">The key's coins.</param>
 /// <param name="Time">The clock.</param>
 /// <param name="Random">The source of all chance. It must be thread-safe.</param>
-internal sealed record Payer(IWalletNode Node, PrivateKey Key, Claims Claims, Coins Coins, TimeProvider Time, Random Random)
+internal sealed record Payer(IWalletNode Node, Keyring Key, Claims Claims, Coins Coins, TimeProvider Time, Random Random)
 {
     /// <summary>The name and the genesis hash of the node's network; null until a node has answered.</summary>
     public Tuple<string, string>? Network { get; set; }

@@ -1,11 +1,12 @@
 using BloomCoin.Chain;
 using BloomCoin.Keys;
+using BloomCoin.Wallet.Signing;
 
 namespace BloomCoin.Wallet.Paying;
 
 /// <summary>Chooses coins for the parts of one call that have no claim, and signs and submits their transactions.</summary>
 /// <remarks>A second transaction for a part is harmless, so the sender may sign anew after any refusal (spec/payments 4).</remarks>
-internal sealed class Sender(Payer payer, WalletOrder order, Rounds rounds, CancellationToken cancellation)
+internal sealed class Sender(Payer payer, WalletOrder order, Rounds rounds, CancellationToken cancellation) : ISender
 {
     /// <summary>The most payees of a part that first tries a few coins.</summary>
     private const int FewPayees = 100;
@@ -25,19 +26,14 @@ internal sealed class Sender(Payer payer, WalletOrder order, Rounds rounds, Canc
 
     public SentJoins Joins { get; } = new(payer.Node);
 
-    /// <summary>Why a part has last had to wait for its transaction.</summary>
+    public UInt128 JoinFee => Joins.Fee;
+
     public string Obstacle { get; private set; } = "other payments of the key keep taking its coins";
 
-    /// <summary>A transaction of this call that may still become final; null if there is none.</summary>
     public Hash256? Undecided => _sent.Values.LastOrDefault(sent => sent.IsOpen)?.Signed.Id;
 
-    /// <summary>Returns the fee of a transaction that this call has signed; null for any other.</summary>
     public ulong? FindFee(Hash256 txid) => _sent.GetValueOrDefault(txid)?.Fee;
 
-    /// <summary>Submits a transaction for the first of some parts. Returns the part's claim, or else how the round ends.</summary>
-    /// <param name="parts">The parts for which the money must suffice. Who has too little for everybody pays nobody.</param>
-    /// <param name="follows">The transaction of an earlier part that is not final, whose change the part must spend.</param>
-    /// <exception cref="PaymentException">The part cannot be paid.</exception>
     public async Task<(Claim? Claim, Outcome Otherwise)> Send(IReadOnlyList<OrderPart> parts, Hash256? follows)
     {
         var name = parts[0].Mark.Name;
@@ -58,6 +54,13 @@ internal sealed class Sender(Payer payer, WalletOrder order, Rounds rounds, Canc
                 throw new NodeException(reason);
             case Choice.Lack(_, { IsBehind: true }):
                 return (null, Outcome.Waiting);
+            case Choice.Lack(var reason, var list) when rounds.AsksAll && payer.Key.FindFault(list.Facts.Signers) is not null:
+                throw new PaymentException(reason)
+                {
+                    Failure = Undecided is null ? PaymentFailure.Refused : PaymentFailure.Vanished,
+                    Undecided = Undecided,
+                    LacksSigners = true,
+                };
             case Choice.Lack(var reason, _) when rounds.AsksAll:
                 return (await Refuse(name, reason), Outcome.Waiting);
             default:
@@ -66,11 +69,7 @@ internal sealed class Sender(Payer payer, WalletOrder order, Rounds rounds, Canc
         }
     }
 
-    /// <summary>Submits a transaction beside a pending claim. Returns its claim; null if the mempool keeps the other one.</summary>
     /// <remarks>It spends the same coins, so it is valid wherever the other one is, and needs no free coin unless the fee does.</remarks>
-    /// <param name="part">What the transaction pays.</param>
-    /// <param name="pending">The claim, with its transaction and its fee.</param>
-    /// <param name="fee">The new fee.</param>
     public async Task<Claim?> Replace(OrderPart part, Claim pending, PaymentFee fee)
     {
         var (name, inputs) = (part.Mark.Name, pending.Transaction!.Inputs);
@@ -94,14 +93,14 @@ internal sealed class Sender(Payer payer, WalletOrder order, Rounds rounds, Canc
             {
                 Required = [.. inputs.Select((input, at) => new SpendableCoin(input.Spends, at == 0 ? sum : 0))],
             };
-            return Task.FromResult<Choice>(list.Claims[name] is { Block: null }
+            return Task.FromResult<Choice>(list.Claims[name] is { Block: null } && payer.Key.FindFault(list.Facts.Signers) is null
                 && funds.Next(part, hasPendingJoins: false, out _) is [{ Part: not null } step]
                 ? Versioned([step], funds)
                 : new Choice.Claimed(pending));
         }
     }
 
-    /// <summary>Takes note of a final claim. It closes the part's transactions, and frees the coins of those that have lost.</summary>
+    /// <remarks>Frees the coins of the transactions that have lost.</remarks>
     public void Close(UInt128 name, Claim claim)
     {
         foreach (var sent in _sent.Values.Where(sent => sent.IsOpen && sent.Mark.Name == name))
@@ -116,6 +115,8 @@ internal sealed class Sender(Payer payer, WalletOrder order, Rounds rounds, Canc
         var name = parts[0].Mark.Name;
         if (list.Claims[name] is { } claim) return new Choice.Claimed(claim);
         if (list.IsBehind && _sent.Count > 0 && !rounds.AsksAll) return new Choice.Wait(NodeIsBehind);
+        if (list.Facts.PendingSigners is not null) return new Choice.Wait(Keyring.SignersChange);
+        if (payer.Key.FindFault(list.Facts.Signers) is { } fault) return new Choice.Lack(fault, list);
         var link = follows is { } txid && list.HasRule ? list.FindChange(txid, IsTaken) : null;
         if (follows is not null && link is null) return new Choice.Wait("a part of the order needs the one before it to be final");
         if (list.HasRule && link is null && !order.PaysAll && parts is [{ Payees.Count: <= FewPayees }]
@@ -178,12 +179,13 @@ internal sealed class Sender(Payer payer, WalletOrder order, Rounds rounds, Canc
             if (await rounds.AskAny(() => choice.Funds.CheckFee(choice.Steps[0], payer.Node, cancellation)) is { } cheap)
                 return await Refuse(name, cheap);
             if (await FindMissingRight() is { } forbidden) return await Refuse(name, forbidden.Message, forbidden);
-            var signed = choice.Steps.ConvertAll(step => payer.Key.Sign(step.Payment.Transaction));
+            var signed = choice.Steps.ConvertAll(step => choice.Funds.Sign(step.Payment));
             isSubmitted = true;
             if (choice.Steps is [{ Part: { } part } payment])
             {
-                _sent.TryAdd(signed[0].Id, new Sent(signed[0], part.Mark, payment.Payment.Fee));
-                return await Submit(_current[name] = _sent[signed[0].Id]);
+                // After a change of the signers, the same txid has other signatures.
+                var sent = _sent.GetValueOrDefault(signed[0].Id) ?? new Sent(signed[0], part.Mark, payment.Payment.Fee);
+                return await Submit(_current[name] = _sent[signed[0].Id] = sent with { Signed = signed[0] });
             }
 
             // Joins are submitted together, so that the node verifies and stores them in one batch.

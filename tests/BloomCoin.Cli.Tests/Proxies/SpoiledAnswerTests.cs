@@ -18,7 +18,10 @@ public sealed partial class SpoiledAnswerTests(ProxiedNode node) : IClassFixture
 
     /// <summary>The commands that ask no node. The last one asks only its own processes, and never through a proxy.</summary>
     private static readonly string[] Offline =
-        ["keygen", "address", "verify", "completion", "network new", "network run", "network first-start"];
+        ["keygen", "address", "verify", "sign", "completion", "network new", "network run", "network first-start"];
+
+    /// <summary>The commands that need a node with signers. They ask through the wallet, whose uses are spoiled here.</summary>
+    private static readonly string[] OfSigners = ["rekey", "signers", "submit"];
 
     private static readonly string[] Lines =
     [
@@ -53,7 +56,7 @@ public sealed partial class SpoiledAnswerTests(ProxiedNode node) : IClassFixture
         var root = BloomCommand.Create(new(new LineView(TextWriter.Null, TimeProvider.System), TextWriter.Null, TextWriter.Null));
         var missing = root.Subcommands.SelectMany(NamesOf)
             .Where(name => !Lines.Any(line => $"{line} ".StartsWith($"{name} ", StringComparison.Ordinal)));
-        Assert.Equal(Offline.Order(), missing.Order());
+        Assert.Equal(Offline.Concat(OfSigners).Order(), missing.Order());
 
         static IEnumerable<string> NamesOf(Command command) => command.Subcommands.SelectMany(NamesOf)
             .Select(name => $"{command.Name} {name}").Concat(command.Action is null ? [] : [command.Name]);

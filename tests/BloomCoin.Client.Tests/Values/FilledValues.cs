@@ -19,6 +19,11 @@ internal sealed class FilledValues
     private static readonly AmendmentProof Proof = AmendmentProof.Read(Convert.FromHexString(
         (string)JsonNode.Parse(File.ReadAllText($"{Repository.Root}/tests/vectors/amendment-vectors.json"))!["proof"]!["bytes"]!));
 
+    private static readonly OrderDraft Draft =
+        OrderDraft.TryRead(File.ReadAllBytes($"{Repository.Root}/tests/vectors/draft.json"), out var draft, out var fault)
+            ? draft
+            : throw new FormatException(fault);
+
     public static readonly Type[] Public =
         [.. ((Type[])[typeof(IBloomClient), typeof(IChainGrain), typeof(BloomWallet)]).SelectMany(type => type.Assembly.ExportedTypes)];
 
@@ -75,7 +80,7 @@ internal sealed class FilledValues
             $"text {number}", hash, endpoint, endpoint.Address, SiloAddress.New(endpoint, number), new Guid(hash.ToArray()[..16]),
             TimeSpan.FromSeconds(number), DateTimeOffset.UnixEpoch.AddDays(number), UInt128.MaxValue, hash.ToArray(),
             new ReadOnlyMemory<byte>(hash.ToArray()), new Dictionary<string, int> { ["Peer"] = number },
-            Transaction.CreateCoinbase(number, 5, hash), TestBlocks.Genesis, Proof, Proof.Proposal, Proof.Amendment, Proof.Commits,
+            Transaction.CreateCoinbase(number, 5, hash), TestBlocks.Genesis, Draft, Proof, Proof.Proposal, Proof.Amendment, Proof.Commits,
             ChainWork.FromBytes(hash.ToArray()), PaymentFee.PerByte(3), PaymentPosition.Of(new(1, hash), new(2, hash), [pending]),
             WalletOrder.All(new Payee(hash, 1, "INV-1") { Network = "0123abcd" }) with { Fee = PaymentFee.Fixed(7) },
         ];

@@ -68,6 +68,10 @@ internal static class Bloom
     public static async Task<(int Code, string Line)> RunAndType(TestNode node, string typed, params string[] arguments) =>
         WithoutLag(await Run(node.Ports.HttpEndpoint, NodeProcess.Token, typed, arguments));
 
+    /// <summary>Runs a command inside the test process for a person who types an answer, without a token.</summary>
+    public static async Task<(int Code, string Line)> RunAndType(string address, string typed, params string[] arguments) =>
+        WithoutLag(await Run(address, token: null, typed, arguments));
+
     private static async Task<(int Code, string Line)> Run(string? address, string? token, string? typed, string[] arguments)
     {
         using StringWriter results = new(), failures = new();

@@ -54,6 +54,8 @@ public sealed class EveryVerbTests(PostgreSqlServer server)
             new("pay", [key, Address, "1", "--dry-run"], 1), new("send", ["00"], 1),
             new("order", [key, "x"], 1), new("cancel", [key, "x"], 2),
             new("receipt", [reward], 0, 1) { HasJson = true }, new("verify", [key, "devnet"], 2),
+            new("rekey", [key, key], 2), new("signers", [key, Address, "--threshold", "1", "--draft", blocks + ".json"], 1),
+            new("sign", [key, key], 2), new("submit", [key], 2),
             new("export", [blocks]), new("import", [blocks]), new("backup", [blocks + ".backup"], 1) { IsRestricted = true },
             new("nodes", []) { HasJson = true, IsRestricted = true }, new("forget", [Stranger], 1) { IsRestricted = true },
             new("lost", [Stranger, "--yes"], 1) { IsRestricted = true },

@@ -11,7 +11,7 @@ public static class KeyAddressCommand
 {
     private const string Description = """
         Prints the address of a key file, also of one that openssl has made. bloom balance, history, request and pay take a key file in
-        place of its address too.
+        place of its address too. After bloom rekey, the public key differs from the address, and is printed as well.
         """;
 
     public static Command Create(CommandContext context)
@@ -22,9 +22,10 @@ public static class KeyAddressCommand
         command.SetAction(parsed =>
         {
             var path = parsed.GetRequiredValue(file);
-            var (address, fault) = Read(path, () => context.AskPassword($"Password of {path}: "));
-            if (address is null) return context.End(ExitCode.Unusable, fault!);
-            return new KeyFacts($"{address}", path).Print(context, parsed.GetValue(json));
+            var (names, fault) = Read(path, () => context.AskPassword($"Password of {path}: "));
+            if (names is null) return context.End(ExitCode.Unusable, fault!);
+            var key = names.PublicKey == names.Address ? null : $"{names.PublicKey}";
+            return new KeyFacts($"{names.Address}", path, key).Print(context, parsed.GetValue(json));
         });
         return command;
     }
@@ -34,24 +35,27 @@ public static class KeyAddressCommand
         !Hash256.TryParse(argument, out _) && !argument.Contains("bloom:", StringComparison.OrdinalIgnoreCase) && File.Exists(argument);
 
     /// <summary>Returns the address of the key file that an argument names, or adds an error to the argument.</summary>
-    internal static Hash256 Parse(ArgumentResult result, string path)
+    internal static Hash256 Parse(ArgumentResult result, string path) => ParseNames(result, path)?.Address ?? default;
+
+    /// <summary>Returns what the key file of an argument names, or adds an error to the argument.</summary>
+    internal static KeyNames? ParseNames(ArgumentResult result, string path)
     {
         var needsPassword = false;
-        var (address, fault) = Read(path, () =>
+        var (names, fault) = Read(path, () =>
         {
             needsPassword = true;
             return null;
         });
-        if (address is null) result.AddError(needsPassword ? $"{path} is encrypted: bloom address {path} asks for its password" : fault!);
-        return address ?? default;
+        if (names is null) result.AddError(needsPassword ? $"{path} is encrypted: bloom address {path} asks for its password" : fault!);
+        return names;
     }
 
-    private static (Hash256? Address, string? Fault) Read(string path, Func<string?> password)
+    internal static (KeyNames? Names, string? Fault) Read(string path, Func<string?> password)
     {
         try
         {
-            var (address, fault) = KeyFile.ReadAddress(path, password);
-            return (address, $"cannot use {path}: {fault}");
+            var (names, fault) = KeyFile.ReadNames(path, password);
+            return (names, $"cannot use {path}: {fault}");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
         {
@@ -61,11 +65,14 @@ public static class KeyAddressCommand
 }
 
 /// <summary>A key file and its address.</summary>
-internal sealed record KeyFacts(string Address, string File)
+/// <param name="Key">The public key; null if that is the address.</param>
+internal sealed record KeyFacts(
+    string Address, string File, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Key = null)
 {
     public int Print(CommandContext context, bool asJson) => context.Show(this, KeyJson.Default.KeyFacts, asJson, (_, sheet) =>
     {
         sheet.Add("address", sheet.Address(Address));
+        if (Key is not null) sheet.Add("key", sheet.Address(Key));
         sheet.Add("file", File);
     });
 }

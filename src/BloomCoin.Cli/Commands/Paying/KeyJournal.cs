@@ -17,6 +17,23 @@ internal sealed class KeyJournal(FileJournal own, FileJournal former) : IPayment
         ? new KeyJournal(new FileJournal(target + Extension), new FileJournal(key + Extension))
         : new FileJournal(key + Extension);
 
+    /// <summary>Gives the next key of an address the journal of the key before it, whose ids would otherwise be paid again.</summary>
+    /// <param name="oldKey">The file of the key before.</param>
+    /// <param name="newKey">The file of the next key.</param>
+    /// <param name="mayDiffer">Whether the next key names the address already, so that its journal is an earlier copy.</param>
+    /// <exception cref="InvalidDataException">One file cannot stand for these journals.</exception>
+    public static void Copy(string oldKey, string newKey, bool mayDiffer)
+    {
+        string[] names = [DurableFile.FollowLinks(oldKey) + Extension, oldKey + Extension];
+        var (journals, target) = (names.Select(Path.GetFullPath).Distinct().Where(Path.Exists).ToList(), DurableFile.FollowLinks(newKey));
+        if (journals.Count == 0) return;
+        if (journals.Count > 1) throw new InvalidDataException($"{oldKey} has the two journals {journals[0]} and {journals[1]}");
+        var content = File.ReadAllBytes(journals[0]);
+        if (DurableFile.TryCreate(target + Extension, content) || mayDiffer) return;
+        if (!File.ReadAllBytes(target + Extension).AsSpan().StartsWith(content))
+            throw new InvalidDataException($"{target}{Extension} lacks entries of {journals[0]}: replace it with a copy of that file");
+    }
+
     public async Task<IReadOnlyList<string>> Read(string id, CancellationToken cancellation) =>
         await (await Choose(id, cancellation)).Read(id, cancellation);
 

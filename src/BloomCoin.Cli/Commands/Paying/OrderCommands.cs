@@ -1,6 +1,7 @@
 using System.CommandLine;
 using BloomCoin.Chain;
 using BloomCoin.Cli.Commands.Accounts;
+using BloomCoin.Cli.Commands.Signing;
 using BloomCoin.Cli.Http;
 using BloomCoin.Keys;
 using BloomCoin.Wallet.Paying;
@@ -45,13 +46,21 @@ public static class OrderCommands
 
     public static Command CreateCancel(CommandContext context, NodeOption node)
     {
-        var file = new Argument<string>("FILE") { Description = "The payer's key file." };
+        var file = new Argument<string>("FILE") { Description = "The payer's key file, or with --draft its address." };
         var (id, journal, json) = (IdArgument(), new JournalOption(), new JsonOption());
-        var rate = PayCommand.RateOption();
-        var command = new Verb("cancel", CancelDescription, "bloom cancel my.key refund-42") { file, id, rate, journal, json };
+        var (rate, draft) = (PayCommand.RateOption(), new DraftOption());
+        var command = new Verb("cancel", CancelDescription, "bloom cancel my.key refund-42") { file, id, rate, journal, draft, json };
         command.SetAction(async (parsed, cancellation) =>
         {
             var (path, name) = (parsed.GetRequiredValue(file), parsed.GetRequiredValue(id));
+            var fee = parsed.GetValue(rate) is { } units ? PaymentFee.PerByte(units) : (PaymentFee?)null;
+            if (parsed.GetValue(draft) is { } target)
+            {
+                return await DraftOption.WithWallet(context, node, parsed, journal, path, (_, wallet) => DraftFiles.Write(
+                    context, target, () => wallet.DraftCancellation(name, fee, cancellation), "this id is paid or cancelled",
+                    parsed.GetValue(json)), cancellation);
+            }
+
             var (opened, fault) = PayCommand.Open(context, path);
             using var key = opened;
             if (key is null) return context.End(ExitCode.Unusable, fault!);
@@ -61,7 +70,7 @@ public static class OrderCommands
                 {
                     OnNote = line => context.Error.WriteLine($"bloom: {line}"),
                 };
-                var status = await wallet.Cancel(name, parsed.GetValue(rate) is { } units ? PaymentFee.PerByte(units) : null, cancellation);
+                var status = await wallet.Cancel(name, fee, cancellation);
                 Print(context, $"{name} is {OrderFacts.NameOf(status.State)}", name, status, parsed.GetValue(json));
                 return status.State switch
                 {
@@ -103,7 +112,7 @@ public static class OrderCommands
         }
     }
 
-    private static void Print(CommandContext context, string? change, string id, OrderStatus status, bool asJson)
+    internal static void Print(CommandContext context, string? change, string id, OrderStatus status, bool asJson)
     {
         var facts = OrderFacts.Of(id, status);
         if (asJson)

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using BloomCoin.Chain;
 using BloomCoin.Cli.Commands.Accounts;
+using BloomCoin.Cli.Commands.Signing;
 using BloomCoin.Cli.Http;
 using BloomCoin.Keys;
 
@@ -32,7 +33,7 @@ public sealed class PayCommand
     private readonly Argument<string> _keyFile = new("FILE")
     {
         Description = "The key file, created with bloom keygen or openssl. If it is encrypted, the command asks for the password, "
-            + "or reads it from the first line of redirected input.",
+            + "or reads it from the first line of redirected input. With --draft, the payer's address will do.",
     };
 
     private readonly Argument<PaymentRequest?> _address = new("ADDRESS")
@@ -86,6 +87,7 @@ public sealed class PayCommand
             + "With --id or --file, the exit code is 4 until it is final.",
     };
 
+    private readonly DraftOption _draft = new();
     private readonly JsonOption _json = new();
 
     private PayCommand()
@@ -99,7 +101,7 @@ public sealed class PayCommand
         {
             pay._keyFile, pay._address, pay._amount, pay._reference, pay._id, pay._again, pay._journal, pay._table, pay._rest,
             pay._columns.Address, pay._columns.Amount, pay._columns.Ignored, pay._yes, pay._fee, pay._rate, pay._dryRun, pay._wait,
-            pay._noWait, pay._json,
+            pay._noWait, pay._draft, pay._json,
         };
         command.Validators.Add(result =>
         {
@@ -122,11 +124,15 @@ public sealed class PayCommand
     private static bool IsAll(ArgumentResult? amount) =>
         amount?.Tokens is [var token] && token.Value.Trim().Equals(All, StringComparison.OrdinalIgnoreCase);
 
-    internal static (PrivateKey? Key, string? Fault) Open(CommandContext context, string path)
+    internal static (PrivateKey? Key, string? Fault) Open(CommandContext context, string path) =>
+        Open(path, () => context.AskPassword($"Password of {path}: "));
+
+    internal static (PrivateKey? Key, string? Fault) Open(string path, Func<string?> password)
     {
+        if (Hash256.TryParse(path, out _) && !File.Exists(path)) return (null, $"{path} is an address: name its key file, or add --draft");
         try
         {
-            var (key, fault) = KeyFile.Read(path, () => context.AskPassword($"Password of {path}: "));
+            var (key, fault) = KeyFile.Read(path, password);
             return (key, $"cannot use {path}: {fault}");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
@@ -149,6 +155,8 @@ public sealed class PayCommand
                 && (OrderCommands.CheckId(id) ?? OrderCommands.CheckId(id + count)) is { } wrong ? $"--id {wrong}"
             : !Has(_table) && !hasAddress ? "name an address and an amount, a payment link, or a table of payees with --file"
             : !Has(_table) && (Has(_columns.Address) || Has(_columns.Amount) || Has(_columns.Ignored)) ? "a column needs --file"
+            : Has(_draft) && (!Has(_id) || Has(_dryRun) || Has(_wait) || Has(_noWait))
+                ? "--draft needs --id, and cannot be combined with --dry-run, --wait or --no-wait"
             : Has(_rest) && !(Has(_table) && Has(_id)) ? "--rest needs --file and --id"
             : Has(_table) && (hasAddress || Has(_reference) || Has(_fee))
                 ? "--file cannot be combined with an address, --reference or --fee"
@@ -165,6 +173,17 @@ public sealed class PayCommand
             return context.End(ExitCode.Unusable, "--again needs --id or a reference");
 
         var path = parsed.GetRequiredValue(_keyFile);
+        if (parsed.GetValue(_draft) is { } target)
+        {
+            return await DraftOption.WithWallet(context, node, parsed, _journal, path, (api, wallet) =>
+            {
+                var draft = new DraftPayment(context, wallet, ReadOptions(parsed), target);
+                return table is null
+                    ? draft.Write(order!, cancellation)
+                    : draft.WriteTable(api, table, _columns.Read(parsed), cancellation);
+            }, cancellation);
+        }
+
         var (key, fault) = Open(context, path);
         if (key is null) return context.End(ExitCode.Unusable, fault!);
         using (key)

@@ -118,7 +118,8 @@ internal sealed record PaySession(CommandContext Context, NodeApi Node, PrivateK
     public string Explain(PaymentException failure, string id, WalletOrder order, string repeat) => failure switch
     {
         { Failure: PaymentFailure.OtherOrder or PaymentFailure.Cancelled } => $"{failure.Message}; {Advise(failure.Order, id, order)}",
-        { Failure: PaymentFailure.Vanished } => $"{failure.Message}: {repeat}, with a higher --fee-rate; or {Command("cancel", id)}",
+        { Failure: PaymentFailure.Vanished, LacksSigners: false } =>
+            $"{failure.Message}: {repeat}, with a higher --fee-rate; or {Command("cancel", id)}",
         { Payees: > 0, Order: { } status } when failure.Payees < order.Payees.Count =>
             $"{failure.Message}; {status.Summarise()}: {repeat}",
         { Undecided: not null } or { Failure: PaymentFailure.NoAnswer } => $"{failure.Message}: {repeat}",

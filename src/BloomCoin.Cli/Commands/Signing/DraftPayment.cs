@@ -1,0 +1,39 @@
+using BloomCoin.Cli.Commands.Paying;
+using BloomCoin.Cli.Terminal;
+using BloomCoin.Keys;
+using BloomCoin.Wallet.Journals;
+using BloomCoin.Wallet.Paying;
+
+namespace BloomCoin.Cli.Commands.Signing;
+
+/// <summary>bloom pay with --draft: writes one order or a table into a file.</summary>
+/// <param name="context">The environment.</param>
+/// <param name="wallet">The payer's wallet, which needs no key.</param>
+/// <param name="options">The options, which have an id.</param>
+/// <param name="path">The file to write.</param>
+internal sealed class DraftPayment(CommandContext context, BloomWallet wallet, PayOptions options, string path)
+{
+    public Task<int> Write(WalletOrder payee, CancellationToken cancellation) =>
+        Write(() => wallet.Draft(options.IdOf(payee), payee with { Fee = options.Fee }, cancellation));
+
+    public async Task<int> WriteTable(NodeApi api, string file, ColumnChoice columns, CancellationToken cancellation)
+    {
+        var network = await api.Get("network", ApiJson.Default.NetworkFacts, cancellation);
+        if (TableFile.Read(context, file, network.Symbol, columns) is not { } table) return ExitCode.Unusable;
+        if (table.Faults.Count > 0 || table.Payees.Count == 0) return table.Refuse(context, file);
+        var order = new WalletOrder(table.Payees) { Fee = options.Fee };
+        if (Path.Exists(TableJournal.PathOf(file)) || await wallet.FindState(Marks.DeriveId(order), cancellation) == OrderState.Open)
+            return context.End(ExitCode.Unusable, $"{file} was begun without --id, so a draft could pay its rows again");
+
+        table.WriteTo(new FactSheet(options.AsJson ? context.Error : context.Output));
+        return await Write(async () =>
+        {
+            var (id, rest) = options.PaysRest
+                ? await Rest.Find(wallet, options.IdOf(order), order, cancellation)
+                : (options.IdOf(order), order);
+            return rest is null ? null : await wallet.Draft(id, rest, cancellation);
+        });
+    }
+
+    private Task<int> Write(Func<Task<OrderDraft?>> make) => DraftFiles.Write(context, path, make, "this id is paid", options.AsJson);
+}

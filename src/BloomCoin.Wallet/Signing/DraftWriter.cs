@@ -1,0 +1,137 @@
+using System.Net;
+using System.Text.Json;
+using BloomCoin.Chain;
+using BloomCoin.Keys;
+using BloomCoin.Wallet.Paying;
+
+namespace BloomCoin.Wallet.Signing;
+
+/// <summary>Writes the transactions that an id still needs into a draft, with the proofs for a signer who has no node.</summary>
+/// <param name="payer">The wallet, which knows its network.</param>
+/// <param name="id">The normalised id.</param>
+/// <param name="rounds">The loop.</param>
+/// <param name="cancellation">Ends the wait.</param>
+internal sealed class DraftWriter(Payer payer, string id, Rounds rounds, CancellationToken cancellation)
+{
+    private readonly Hash256 _address = payer.Key.Address;
+    private readonly OrderClaims _claims = new(payer.Claims, id, journaled: null, rounds, cancellation);
+
+    /// <summary>Returns the draft of the parts that are not paid; null if all are.</summary>
+    public async Task<OrderDraft?> Pay(WalletOrder order)
+    {
+        var parts = Marks.Split(id, order, Enumerable.Range(0, order.Payees.Count));
+        if (Funds.Check(parts, order) is { } fault) throw new PaymentException(fault);
+        await Settle();
+        foreach (var (number, part) in parts.Index())
+        {
+            if (_claims[number] is not { } claim) return await Write(order, number, parts[number..]);
+            if (!claim.Pays(part, order.PaysAll)) throw _claims.Taken(claim);
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns the draft that cancels the first part that can still be paid; null if there is none.</summary>
+    public async Task<OrderDraft?> Cancel(PaymentFee? fee)
+    {
+        await Settle();
+        return _claims.Undecided.Take(1).ToList() is [var number]
+            ? await Write(DraftContent.OwnOrder(_address) with { Fee = fee }, number, [DraftContent.Cancellation(id, number, _address)])
+            : null;
+    }
+
+    private static SignersFacts FactsOf(SignerSet signers) => new(signers.Threshold, [.. signers.Keys.Select(key => $"{key}")]);
+
+    private static string HexOf(Transaction transaction) => Convert.ToHexStringLower(transaction.Bytes.Span);
+
+    /// <summary>Returns when each part of the id has a final claim, or none.</summary>
+    private Task<bool> Settle() => rounds.Repeat(async () =>
+    {
+        await _claims.LookUp();
+        if (_claims.Open.FirstOrDefault() is not { } open) return Outcome.Done;
+        rounds.Note($"{id} has the transaction {open.Txid}: waiting until a block decides");
+        return await rounds.AwaitFinal(open.Txid, cancellation);
+    }, cancellation);
+
+    private async Task<OrderDraft> Write(WalletOrder order, int first, List<OrderPart> parts)
+    {
+        if (first == 0 && id.StartsWith(Marks.ReservedPrefix, StringComparison.Ordinal))
+            throw new PaymentException($"an id must not begin with {Marks.ReservedPrefix}");
+        DraftFile? file = null;
+        await rounds.Repeat(
+            async () => (file = await TryWrite(order, first, parts)) is null ? Outcome.Waiting : Outcome.Done, cancellation);
+
+        // The signers will read these bytes, so the author is the first to learn what they would refuse.
+        return OrderDraft.TryRead(file!.ToBytes(), out var draft, out var fault)
+            ? draft
+            : throw new PaymentException($"this order cannot be written into a draft: {fault}");
+    }
+
+    /// <summary>Returns null while the coins or the signers wait for a block.</summary>
+    private async Task<DraftFile?> TryWrite(WalletOrder order, int first, List<OrderPart> parts)
+    {
+        var available =
+            (await rounds.AskEach(() => payer.Node.GetFunds(_address, [parts[0].Mark.Name], cancellation), _ => false))[^1].Value;
+        if (available is { MustSpend: not null } or { MustWait: true })
+            throw new PaymentException(
+                "a draft needs a network that accepts each id once: its sealers run bloom network propose --signers");
+
+        var (cancels, (name, genesis)) = (parts[0].Mark.Digest == Marks.Cancelled, payer.Network!);
+        DraftPayee[] payees = cancels || order.NewSigners is not null ? []
+            : [.. order.Payees.Select(payee => new DraftPayee($"{payee.Address}", payee.Amount, payee.Reference))];
+        var signers = FactsOf(Keyring.ReadSigners(available.Signers, _address));
+        var file = new DraftFile(DraftFile.PresentFormat, name, genesis, $"{_address}", signers, id, first, payees, [], [], [])
+        {
+            Cancels = cancels ? true : null,
+            PaysAll = order.PaysAll ? true : null,
+            NewSigners = order.NewSigners is { } next ? FactsOf(next) : null,
+        };
+
+        var funds = new Funds(available, new Keyring(_address, []), order, blockTime: null);
+        var steps = funds.Chain(parts, file.ComputeVersion(), out var refusal);
+        if (refusal is { IsTemporary: false }) throw new PaymentException(refusal.Reason);
+        if (refusal is not null)
+        {
+            rounds.Note($"{refusal.Reason}: waiting for the next block");
+            return null;
+        }
+
+        if (await funds.CheckFee(steps.MaxBy(step => step.Length)!, payer.Node, cancellation) is { } cheap)
+            throw new PaymentException(cheap);
+        var transactions = steps.ConvertAll(step => step.Payment.Transaction);
+        return file with
+        {
+            Transactions = transactions.ConvertAll(HexOf),
+            Sources = await ReadSources(transactions),
+            Receipt = await FindReceipt(transactions[0].Inputs[0].Spends.TxId),
+        };
+    }
+
+    private async Task<List<string>> ReadSources(List<Transaction> transactions)
+    {
+        var (sources, length) = (new List<string>(), 0);
+        var makers = transactions.SelectMany(transaction => transaction.Inputs, (_, input) => input.Spends.TxId);
+        foreach (var txid in makers.Except(transactions.Select(transaction => transaction.Id)))
+        {
+            sources.Add(HexOf(await payer.Node.Read(txid, cancellation) ?? throw NodeException.Lag($"the node lacks transaction {txid}")));
+            if ((length += sources[^1].Length) > DraftFile.MaxLength)
+                throw new PaymentException("the transactions that have made the coins are too long for a draft: pay in smaller orders");
+        }
+
+        return sources;
+    }
+
+    /// <summary>Returns null for a coin that is not final or exists from the start, and on a network without votes.</summary>
+    private async Task<JsonElement?> FindReceipt(Hash256 txid)
+    {
+        try
+        {
+            var receipt = await payer.Node.GetReceipt(txid, cancellation);
+            return JsonSerializer.SerializeToElement(receipt with { Source = null }, ApiJson.Default.Receipt);
+        }
+        catch (NodeException missing) when (missing.Status == HttpStatusCode.NotFound)
+        {
+            return null;
+        }
+    }
+}
