@@ -1,6 +1,6 @@
 namespace BloomCoin.Abstractions;
 
-/// <summary>Reports a call that the node has given up as a timeout, which every caller expects. Silos and clients use this filter.</summary>
+/// <summary>Reports a call that the node has given up as a timeout, which every caller expects. For silos and clients.</summary>
 /// <remarks>
 /// Orleans cancels a grain that does not start within 30 s, and a grain cancels a query that its database does not answer. The caller
 /// would get an <see cref="OperationCanceledException"/>, although it has passed no token.

@@ -12,7 +12,7 @@ using Npgsql;
 
 namespace BloomCoin.Node.Tests.Cluster;
 
-/// <summary>With whom a silo without TLS files connects as a silo. A silo speaks first, so its greeting shows that it has accepted.</summary>
+/// <summary>Whom a silo without TLS files accepts as a silo. A silo speaks first, so its greeting shows that it has accepted.</summary>
 [Trait("Needs", "Time")]
 public sealed class SiloPortTests(PostgreSqlServer server) : IDisposable
 {
@@ -93,7 +93,8 @@ public sealed class SiloPortTests(PostgreSqlServer server) : IDisposable
             new SslClientAuthenticationOptions
             {
                 TargetHost = "silo",
-                ClientCertificateContext = certificate is null ? null : SslStreamCertificateContext.Create(certificate, null, offline: true),
+                ClientCertificateContext =
+                    certificate is null ? null : SslStreamCertificateContext.Create(certificate, null, offline: true),
                 RemoteCertificateValidationCallback = (_, shown, _, _) => stored.Equals(shown),
             },
             end);

@@ -19,10 +19,11 @@ public sealed class SlowGrainTests
         using var store = NodeStore.Sqlite();
         using var lines = new NodeLines();
         var reason = isSlow ? "the grain chain did not start or answer in time" : "the database is away";
-        var starts = new FailingStarts(
-            "chain", () => !lines.Says($"cannot accept peers yet: {reason}"), isSlow ? new TaskCanceledException() : new StoreUnavailableException(reason));
+        Exception failure = isSlow ? new TaskCanceledException() : new StoreUnavailableException(reason);
+        var starts = new FailingStarts("chain", () => !lines.Says($"cannot accept peers yet: {reason}"), failure);
 
-        await using var node = await HostedNode.Start(new NodeSettings(store) { Services = services => lines.AddTo(starts.AddTo(services)) });
+        await using var node =
+            await HostedNode.Start(new NodeSettings(store) { Services = services => lines.AddTo(starts.AddTo(services)) });
 
         Assert.True(lines.Says($"cannot accept peers yet: {reason}"));
     }
@@ -57,11 +58,13 @@ public sealed class SlowGrainTests
     /// <param name="kind">The type of the grains.</param>
     /// <param name="fails">Is asked once for each start.</param>
     /// <param name="failure">What ends the start. A grain that Orleans cancels after 30 s ends with a TaskCanceledException.</param>
-    private sealed class FailingStarts(string kind, Func<bool> fails, Exception failure) : IConfigureGrainContextProvider, IConfigureGrainContext
+    private sealed class FailingStarts(string kind, Func<bool> fails, Exception failure)
+        : IConfigureGrainContextProvider, IConfigureGrainContext
     {
         public IServiceCollection AddTo(IServiceCollection services) => services.AddSingleton<IConfigureGrainContextProvider>(this);
 
-        public bool TryGetConfigurator(GrainType grainType, GrainProperties properties, [NotNullWhen(true)] out IConfigureGrainContext? configurator) =>
+        public bool TryGetConfigurator(
+            GrainType grainType, GrainProperties properties, [NotNullWhen(true)] out IConfigureGrainContext? configurator) =>
             (configurator = $"{grainType}" == kind ? this : null) is not null;
 
         public void Configure(IGrainContext context) => context.ObservableLifecycle.Subscribe<FailingStarts>(

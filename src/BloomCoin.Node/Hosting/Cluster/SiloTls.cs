@@ -9,7 +9,7 @@ using Orleans.Connections.Security;
 
 namespace BloomCoin.Node.Hosting;
 
-/// <summary>Connects a silo only with the silos of its cluster, because such a connection can call every grain (docs/security.md).</summary>
+/// <summary>Connects a silo only with those of its cluster, because such a connection can call every grain (docs/security.md).</summary>
 /// <param name="Files">The certificate that the operator has issued, if any. Clients then need one too.</param>
 /// <param name="Members">The silos of the cluster; null for a node on SQLite, which can have no second silo.</param>
 internal sealed record SiloTls(TlsIdentity? Files, ClusterMembers? Members)
@@ -50,7 +50,7 @@ internal sealed record SiloTls(TlsIdentity? Files, ClusterMembers? Members)
         silo.Services.AddHostedService(services => ActivatorUtilities.CreateInstance<CertificateWatch>(services, files));
     }
 
-    /// <summary>The handshake only proves that the other side has the key of its certificate. The database says whether that is a silo's.</summary>
+    /// <summary>The handshake proves that the other side has its certificate's key. The database says whether that is a silo's.</summary>
     private static void UseOwnKey(ISiloBuilder silo, ClusterMembers members)
     {
         var (own, tls) = (CreateCertificate(), new TlsOptions());

@@ -56,7 +56,8 @@ public sealed class SwitchedOffRowTests
     public void A_sign_that_belongs_to_the_text_is_paid(string cells) =>
         Assert.Empty(Read(["# May", "# name,address,amount", .. cells.Split('|').Select(cell => $"{cell},{A},2")]).Faults);
 
-    [Theory, InlineData("<b>Anna</b>"), InlineData("**Anna**"), InlineData("*Anna* Berg"), InlineData("<EM>Anna</EM>"), InlineData("Anna\0")]
+    [Theory, InlineData("<b>Anna</b>"), InlineData("**Anna**"), InlineData("*Anna* Berg"), InlineData("<EM>Anna</EM>")]
+    [InlineData("Anna\0")]
     public void Emphasis_or_a_zero_byte_in_an_ignored_column_changes_nothing(string cell)
     {
         var file = Read(["name,address,amount", $"Bob,{A},1", $"{cell},{A},2"]);
