@@ -60,7 +60,8 @@ internal sealed class CoinView(
     public int Count => _changed.Count;
 
     /// <summary>Looks up the signers of an address in this layer and those below it; null if the address has set none.</summary>
-    public Func<Hash256, SignerChange?> FindSigners => field ??= address => _signers.GetValueOrDefault(address) ?? signersBelow?.Invoke(address);
+    public Func<Hash256, SignerChange?> FindSigners =>
+        field ??= address => _signers.GetValueOrDefault(address) ?? signersBelow?.Invoke(address);
 
     /// <summary>Looks up an output in this layer and those below it.</summary>
     public CoinState Find(OutPoint output) => _changed.TryGetValue(output, out var state) ? state : below(output);
@@ -88,12 +89,15 @@ internal sealed class CoinView(
         }
     }
 
-    /// <summary>Applies the records of a block that has the rule of signers, after all its transactions: they hold from the next block on.</summary>
+    /// <summary>
+    /// Applies the records of a block that has the rule of signers, after all its transactions: they hold from the next block on.
+    /// </summary>
     public void ApplySigners(Block block, int height)
     {
         foreach (var transaction in block.Transactions)
         {
-            if (SignerRecord.Read(transaction) is { } signers) _signers[Find(transaction.Inputs[0].Spends).Coin.Address] = new(height, signers);
+            if (SignerRecord.Read(transaction) is { } signers)
+                _signers[Find(transaction.Inputs[0].Spends).Coin.Address] = new(height, signers);
         }
     }
 

@@ -8,10 +8,14 @@ public static class SignerRecord
 
     private const int ThresholdAt = Hash256.Length - 2, CountAt = Hash256.Length - 1;
 
-    /// <summary>No UTF-8 text has the byte 0xFF. So no reference can spell a record, and no reader takes a record for a reference.</summary>
+    /// <summary>
+    /// No UTF-8 text has the byte 0xFF. So no reference can spell a record, and no reader takes a record for a reference.
+    /// </summary>
     private static readonly byte[] Tag = [0xFF, .. "BloomCoin signers"u8];
 
-    /// <summary>Returns the outputs of a record. They must begin at <see cref="Position"/>, and an output after them needs an amount.</summary>
+    /// <summary>
+    /// Returns the outputs of a record. They must begin at <see cref="Position"/>, and an output after them needs an amount.
+    /// </summary>
     public static TransactionOutput[] Write(SignerSet signers)
     {
         Span<byte> head = stackalloc byte[Hash256.Length];

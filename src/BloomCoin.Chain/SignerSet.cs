@@ -19,7 +19,7 @@ public sealed class SignerSet : IEquatable<SignerSet>
     public SignerSet(int threshold, IEnumerable<Hash256> keys)
     {
         (Threshold, _keys) = (threshold, [.. keys.Order()]);
-        if (FindFault(threshold, _keys) is { } fault) throw new ArgumentException(fault);
+        if (FindFault(threshold, _keys) is { } fault) throw new ArgumentException(fault, nameof(keys));
     }
 
     [JsonConstructor]
@@ -55,7 +55,9 @@ public sealed class SignerSet : IEquatable<SignerSet>
         { } position => position < _keys.Length && _keys[position] != address ? _keys[position] : null,
     };
 
-    /// <summary>Returns a key's signature as an input of the address carries it: with the key's position, unless it is the address.</summary>
+    /// <summary>
+    /// Returns a key's signature as an input of the address carries it: with the key's position, unless it is the address.
+    /// </summary>
     /// <param name="address">The owner of the input.</param>
     /// <param name="key">The key that has signed.</param>
     /// <param name="signature">Its Ed25519 signature of the signing bytes.</param>
@@ -64,7 +66,8 @@ public sealed class SignerSet : IEquatable<SignerSet>
     {
         var position = Array.IndexOf(_keys, key);
         if (position < 0) throw new ArgumentException($"{key} does not sign for {address}", nameof(key));
-        if (signature.Length != TransactionInput.SignatureLength) throw new ArgumentException("a signature has 64 bytes", nameof(signature));
+        if (signature.Length != TransactionInput.SignatureLength)
+            throw new ArgumentException("a signature has 64 bytes", nameof(signature));
         var labelled = signature.ToArray();
         if (key != address) SignatureLabel.Write(labelled, position);
         return labelled;
@@ -126,6 +129,8 @@ public sealed class SignerSet : IEquatable<SignerSet>
 }
 
 /// <summary>The signers that an address has set.</summary>
-/// <param name="Height">The height of the block with the record; 0 for the first signers of a definition. They sign from the next block on.</param>
+/// <param name="Height">
+/// The height of the block with the record; 0 for the first signers of a definition. They sign from the next block on.
+/// </param>
 /// <param name="Signers">The signers.</param>
 public sealed record SignerChange(int Height, SignerSet Signers);

@@ -115,7 +115,8 @@ public sealed class SignerTests
         var (address, signers) = good.FirstSigners.Single();
         AssertRefused(good with { HasSigners = false }, "signers is missing");
         AssertRefused(good with { Allocations = [good.Allocations[0]] }, "one for each signature of 2 of 3 keys");
-        AssertRefused(good with { FirstSigners = new Dictionary<Hash256, SignerSet> { [address] = new(1, signers.Keys) } }, "of its signers");
+        AssertRefused(
+            good with { FirstSigners = new Dictionary<Hash256, SignerSet> { [address] = new(1, signers.Keys) } }, "of its signers");
 
         static void AssertRefused(NetworkDefinition definition, string reason) =>
             Assert.Contains(reason, Assert.Throws<FormatException>(() => Parse(definition.ToJson())).Message, StringComparison.Ordinal);
@@ -145,7 +146,8 @@ public sealed class SignerTests
     }
 
     private static SignerSet? SignersOf(JsonElement vector) => vector.GetProperty("signers") is { ValueKind: JsonValueKind.Object } set
-        ? new(set.GetProperty("threshold").GetInt32(), set.GetProperty("keys").EnumerateArray().Select(key => Hash256.Parse(key.GetString())))
+        ? new(
+            set.GetProperty("threshold").GetInt32(), set.GetProperty("keys").EnumerateArray().Select(key => Hash256.Parse(key.GetString())))
         : null;
 
     private static Transaction Read(JsonElement vector)

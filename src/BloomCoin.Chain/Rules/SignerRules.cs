@@ -31,9 +31,10 @@ internal static class SignerRules
     }
 
     /// <summary>Returns the violation of a transaction with a malformed record; null for any other.</summary>
-    public static RuleViolation? CheckRecord(Transaction transaction) => SignerRecord.IsIn(transaction) && SignerRecord.Read(transaction) is null
-        ? new(Fault.MalformedSigners, $"{transaction.Id} has a malformed record of signers")
-        : null;
+    public static RuleViolation? CheckRecord(Transaction transaction) =>
+        SignerRecord.IsIn(transaction) && SignerRecord.Read(transaction) is null
+            ? new(Fault.MalformedSigners, $"{transaction.Id} has a malformed record of signers")
+            : null;
 
     /// <summary>
     /// Returns the keys of the signatures that have a label. The bytes of a transaction determine all its other keys, so whoever remembers
@@ -68,7 +69,7 @@ internal static class SignerRules
     private static RuleViolation Unnamed(Transaction transaction, int input, Hash256 owner, SignerChange? change) => change is null
         ? RuleViolation.Of(Fault.WrongSigners, $"input {input} of {transaction.Id} names a signer of {owner}, which has set none")
         : RuleViolation.Of(Fault.WrongSigners,
-            $"input {input} of {transaction.Id} is signed by no signer of {owner}, which has had {change.Signers} since block {change.Height}");
+            $"no signer has signed input {input} of {transaction.Id}: {owner} has had {change.Signers} since block {change.Height}");
 
     /// <summary>
     /// A signature and the owner of its input. A key's signature is the same for all inputs, because Ed25519 is deterministic and signs the

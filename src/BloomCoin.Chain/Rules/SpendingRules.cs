@@ -147,6 +147,7 @@ public readonly record struct InputSignature(Transaction Transaction, int Input,
 
     /// <summary>Returns the violation to report if the signature is not valid.</summary>
     public RuleViolation ToViolation() => IsLabelled
-        ? RuleViolation.Of(Fault.WrongSigners, $"input {Input} of {Transaction.Id} is not signed by {Address}, the present signer that it names")
+        ? RuleViolation.Of(Fault.WrongSigners,
+            $"input {Input} of {Transaction.Id} is not signed by {Address}, the present signer that it names")
         : RuleViolation.Of(Fault.BadSignature, $"the signature of input {Input} of {Transaction.Id} does not verify by {Address}");
 }

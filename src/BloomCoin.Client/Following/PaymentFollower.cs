@@ -418,7 +418,9 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
     private bool Pays(Transaction transaction) => transaction.Outputs.Any(output => output.Address == address);
 
     /// <summary>Returns the payments of a transaction to the address; none if the address itself pays.</summary>
-    /// <remarks>A signature without a label shows its owner even if the node has lost the input. A signer's key may sign for any address.</remarks>
+    /// <remarks>
+    /// A signature without a label shows its owner even if the node has lost the input. A signer's key may sign for any address.
+    /// </remarks>
     private IEnumerable<PaymentNews> PaymentsIn(Transaction transaction, Hash256? payer, PaymentState state) =>
         Pays(transaction) && !(IsLabelled(transaction) ? payer == address : SignatureCheck.Verifies(new InputSignature(transaction, 0, address)))
             ? PaymentsIn(transaction.Id, transaction.Outputs, state)

@@ -71,7 +71,9 @@ public static class SubmitVerdicts
     public static bool IsHeld(this SubmitVerdict verdict) =>
         verdict.Outcome is SubmitOutcome.Accepted or SubmitOutcome.AlreadyHeld or SubmitOutcome.Confirmed;
 
-    /// <summary>Returns the <see cref="Api.RefusalCause"/> of a rejection that another node or a later block may not make; otherwise null.</summary>
+    /// <summary>
+    /// Returns the <see cref="Api.RefusalCause"/> of a rejection that another node or a later block may not make; otherwise null.
+    /// </summary>
     internal static string? FindCause(this SubmitVerdict verdict) =>
         verdict.HasMissingInput() ? Api.RefusalCause.MissingInput : verdict.HasWrongSigners ? Api.RefusalCause.WrongSigners : null;
 

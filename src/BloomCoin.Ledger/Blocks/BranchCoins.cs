@@ -100,7 +100,9 @@ internal sealed class BranchCoins
             : _view.Find(output);
     }
 
-    /// <summary>Reads the signers at the fork of the addresses whose outputs the blocks spend. <see cref="Load"/> must have read these.</summary>
+    /// <summary>
+    /// Reads the signers at the fork of the addresses whose outputs the blocks spend. <see cref="Load"/> must have read these.
+    /// </summary>
     public async Task LoadSigners(IReadOnlyList<StoredBlock> blocks, IRuleSet rules)
     {
         _signers.Clear();

@@ -45,7 +45,9 @@ internal sealed class CandidateTransaction
     /// <inheritdoc cref="SignerRules.LabelledKeys"/>
     public Hash256[] LabelledKeys => SignerRules.LabelledKeys(Signatures);
 
-    /// <summary>True for an orphan that conflicts with a pending transaction, but lacks the signatures that would prove a double spend.</summary>
+    /// <summary>
+    /// True for an orphan that conflicts with a pending transaction, but lacks the signatures that would prove a double spend.
+    /// </summary>
     public bool IsUnproved { get; set; }
 
     /// <summary>The verdict; null while the candidate is open.</summary>
@@ -110,7 +112,8 @@ internal sealed class CandidateTransaction
     /// A peer relays only what it has accepted, so another node holds it. A client that was refused pays with other outputs, and if it sends this
     /// transaction to another node all the same, a peer relays it.
     /// </remarks>
-    public void Contest(TransactionPool pool) => IsNewRival = !IsLocal && !IsUnproved && pool.Contest(Transaction!, IsOrphan ? null : Claim);
+    public void Contest(TransactionPool pool) =>
+        IsNewRival = !IsLocal && !IsUnproved && pool.Contest(Transaction!, IsOrphan ? null : Claim);
 
     /// <summary>
     /// Closes the candidate as a transaction of the best chain. Replaces the earlier verdict that its inputs are spent, because it has spent them itself.

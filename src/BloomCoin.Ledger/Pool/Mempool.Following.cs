@@ -38,7 +38,9 @@ internal sealed partial class Mempool
     /// <summary>True if blocks that the pool has followed may have changed the signers of an address.</summary>
     private bool _maySignersDiffer;
 
-    /// <summary>The first height of the rule of signers when the pool was last judged. A silo can hear of an amendment after later blocks.</summary>
+    /// <summary>
+    /// The first height of the rule of signers when the pool was last judged. A silo can hear of an amendment after later blocks.
+    /// </summary>
     private int? _signersFrom;
 
     public PaymentTraces Traces => _traces;

@@ -194,7 +194,8 @@ internal sealed partial class Mempool : IDisposable
     {
         var spent = await FindSpent(outputs);
         var (available, waiting) = _pool.FindUnspent(address);
-        return new PendingFunds(_poolTip?.Hash, spent, [.. available.Select(one => new AvailableOutput(one.Output, one.Amount, IsPending: true))], waiting)
+        return new PendingFunds(
+            _poolTip?.Hash, spent, [.. available.Select(one => new AvailableOutput(one.Output, one.Amount, IsPending: true))], waiting)
         {
             Signers = _pool.FindChanger(address) is { } changer ? SignerRecord.Read(changer.Transaction) : null,
         };

@@ -11,7 +11,9 @@ internal abstract partial class ChainStore
 {
     private const string CutRecords = "DELETE FROM signer_record WHERE height > @height";
 
-    /// <summary>The tip, with the addresses that have a record where the best chain differs from a branch. Anywhere, if that is unknown.</summary>
+    /// <summary>
+    /// The tip, with the addresses that have a record where the best chain differs from a branch. Anywhere, if that is unknown.
+    /// </summary>
     private const string SelectRecorded = Branch + """
         SELECT DISTINCT t.hash, r.address
         FROM tip t LEFT JOIN signer_record r ON r.height > coalesce((SELECT min(height) FROM branch), -1)
@@ -37,9 +39,11 @@ internal abstract partial class ChainStore
     {
         var rows = blocks.SelectMany(block => SignerRow.Of(block.Transactions, block.Height)).ToList();
         var inputs = rows.Count == 0 ? [] : await ReadCoins(rows.ConvertAll(row => row.FirstInput), cancellation);
-        var derived = rows.Zip(inputs, (row, input) => new StoredRecord(input?.Coin.Address ?? default, row.Place, row.Signers)).ToHashSet();
+        var derived =
+            rows.Zip(inputs, (row, input) => new StoredRecord(input?.Coin.Address ?? default, row.Place, row.Signers)).ToHashSet();
         var stored = await Read(
-            db => db.All($"{SelectRecords} WHERE {InRange}", RecordOf, ("@first", blocks[0].Height), ("@last", blocks[^1].Height)), cancellation);
+            db => db.All($"{SelectRecords} WHERE {InRange}", RecordOf, ("@first", blocks[0].Height), ("@last", blocks[^1].Height)),
+            cancellation);
 
         // A chain that an earlier version has stored lacks the records from before the rule.
         var missing = derived.Except(stored).Where(record => rules.HasSigners(record.Place.Height));
@@ -51,7 +55,8 @@ internal abstract partial class ChainStore
     {
         const string SelectLast = $"{SelectRecords} WHERE address = @address AND height <= @height ORDER BY height DESC LIMIT 1";
         var found = new List<StoredRecord>();
-        foreach (var address in addresses) found.AddRange(await db.All(SelectLast, RecordOf, ("@address", address.ToArray()), ("@height", height)));
+        foreach (var address in addresses)
+            found.AddRange(await db.All(SelectLast, RecordOf, ("@address", address.ToArray()), ("@height", height)));
         return found;
     }
 
@@ -60,7 +65,8 @@ internal abstract partial class ChainStore
     {
         try
         {
-            return new StoredRecord(HashOf(row, 0), new TransactionPlace(row.GetInt32(1), row.GetInt32(3)), SignerSet.Read(BytesOf(row, 2)));
+            return new StoredRecord(
+                HashOf(row, 0), new TransactionPlace(row.GetInt32(1), row.GetInt32(3)), SignerSet.Read(BytesOf(row, 2)));
         }
         catch (FormatException e)
         {

@@ -26,7 +26,8 @@ public interface ICoinStore
     Task<IReadOnlyList<StoredClaim>> FindClaimants(IReadOnlyList<PayerClaim> claims, CancellationToken cancellation = default);
 
     /// <summary>
-    /// Returns the last record of signers up to a height, for each address that has one. <see cref="SignerLookUp"/> says which of them count.
+    /// Returns the last record of signers up to a height, for each address that has one. <see cref="SignerLookUp"/> says which of them
+    /// count.
     /// </summary>
     /// <param name="addresses">The addresses. Those that have never had a record cost no query.</param>
     /// <param name="height">The height.</param>

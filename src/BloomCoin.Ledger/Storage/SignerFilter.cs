@@ -43,12 +43,16 @@ internal sealed class SignerFilter
     /// <summary>Returns those of some addresses that may have a record, each once.</summary>
     public List<Hash256> Select(IEnumerable<Hash256> addresses)
     {
-        lock (_lock) return _addresses is { Count: 0 } ? [] : [.. addresses.Where(one => _addresses?.Contains(one.GetHashCode()) != false).Distinct()];
+        using var locked = _lock.EnterScope();
+        if (_addresses is { Count: 0 }) return [];
+        return [.. addresses.Where(one => _addresses?.Contains(one.GetHashCode()) != false).Distinct()];
     }
 
     /// <summary>Covers a block.</summary>
     /// <param name="block">The block.</param>
-    /// <param name="addresses">The addresses with records on its branch that a covered branch lacks, or <see cref="Limit"/> of them.</param>
+    /// <param name="addresses">
+    /// The addresses with records on its branch that a covered branch lacks, or <see cref="Limit"/> of them.
+    /// </param>
     public void Cover(Hash256 block, IReadOnlyList<Hash256> addresses)
     {
         using var locked = _lock.EnterScope();

@@ -76,7 +76,8 @@ public sealed class NetworkCommandTests : IDisposable
     {
         var signers = new SignerSet(2, Enumerable.Range(0, 3).Select(number => TestBlocks.VectorKey(number).Address));
         var (keys, address) = (string.Join(',', signers.Keys), signers.DeriveAddress());
-        foreach (var wrong in (string[])[$"4:{keys}=5", $"x:{keys}=5", $"2:{keys},{signers.Keys[0]}=5", $"2:{keys}0=5", $"2:{keys}=0.00000001"])
+        string[] mistakes = [$"4:{keys}=5", $"x:{keys}=5", $"2:{keys},{signers.Keys[0]}=5", $"2:{keys}0=5", $"2:{keys}=0.00000001"];
+        foreach (var wrong in mistakes)
             Assert.Equal(2, await _app.Run("network", "new", Folder, "--sealers", "1", "--allocate", wrong));
 
         Assert.Equal(0, await _app.Run("network", "new", Folder, "--sealers", "1", "--allocate", $"2:{keys}=0.00000005"));

@@ -49,6 +49,20 @@ public sealed class PaymentFollowerTests
         Assert.Equal("InBlock 500 INV-1 at 5", await Next(news));
     }
 
+    [Fact]
+    public async Task The_change_of_an_address_whose_signer_pays_is_no_payment()
+    {
+        var (income, signer) = (PaidChain.Pay(1, (Shop, 500, null)), TestBlocks.Alice);
+        _chain.Add(income);
+        _chain.Add();
+        var signature = SignerSet.Of(signer).Label(Shop, signer, new byte[64]);
+        _chain.Node.Waiting.Add(Transaction.Create([new(new OutPoint(income.Id, 0), signature)], [new(100, signer), new(400, Shop)]));
+        await using var news = Follow(PaymentPosition.At(0));
+        Assert.Equal("Final 500  at 3", await Next(news));
+        _chain.Add(PaidChain.Pay(2, (Shop, 600, "INV-2")));
+        Assert.Equal("InBlock 600 INV-2 at 5", await Next(news));
+    }
+
     [Fact]   // another payment has spent its coins
     public async Task A_pending_payment_that_vanishes_is_undone()
     {

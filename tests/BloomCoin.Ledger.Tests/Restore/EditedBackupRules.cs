@@ -101,7 +101,8 @@ public abstract class EditedBackupRules : IAsyncLifetime
     [Theory]
     [InlineData("DELETE FROM signer_record", "the signers at height 3 do not follow")]
     [InlineData("UPDATE signer_record SET height = 2", "the signers at height 2 do not follow")]
-    [InlineData("INSERT INTO signer_record (address, height, position, signers) SELECT address, 9, 1, signers FROM signer_record", "outside")]
+    [InlineData(
+        "INSERT INTO signer_record (address, height, position, signers) SELECT address, 9, 1, signers FROM signer_record", "outside")]
     public Task A_backup_that_would_let_other_keys_sign_is_refused(string edit, string reason) => AssertRefused(edit, reason);
 
     [Fact]

@@ -16,7 +16,8 @@ namespace BloomCoin.Ledger.Tests.Restore;
 
 /// <summary>A store with a row in every table, and the answers that a node gives from it.</summary>
 /// <remarks>
-/// Block 2 carries an amendment, block 3 sets signers and is final, and block 4 is prepared. A rival of block 4 was undone. The network later goes on from
+/// Block 2 carries an amendment, block 3 sets signers and is final, and block 4 is prepared.
+/// A rival of block 4 was undone. The network later goes on from
 /// that rival, so the store must take the true block although the backup had one with its hash. The saver has only its allocation,
 /// and the sealer only rewards, so no packed block repeats their addresses.
 /// </remarks>

@@ -17,7 +17,9 @@ internal static class Keyring
 
     public static SignerSet SetOf(int threshold, params int[] keys) => new(threshold, keys.Select(key => All[key].Address));
 
-    /// <summary>Returns a transaction with a valid signature of each key, in turn for its inputs, under the labels of some signers.</summary>
+    /// <summary>
+    /// Returns a transaction with a valid signature of each key, in turn for its inputs, under the labels of some signers.
+    /// </summary>
     /// <remarks>A key that is there twice makes two different signatures.</remarks>
     public static Transaction Sign(Transaction unsigned, Hash256 address, SignerSet signers, IReadOnlyList<Hash256> keys)
     {

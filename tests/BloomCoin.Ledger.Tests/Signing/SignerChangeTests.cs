@@ -131,7 +131,8 @@ public sealed class SignerChangeTests : IAsyncLifetime
             FirstSigners = new Dictionary<Hash256, SignerSet> { [address] = Pair },
         }));
         var unsigned = Transaction.Create(
-            [.. Enumerable.Range(0, 2).Select(index => new TransactionInput(new(scene.Network.GenesisTransaction!.Id, (uint)index), default))],
+            [.. Enumerable.Range(0, 2).Select(index =>
+                new TransactionInput(new(scene.Network.GenesisTransaction!.Id, (uint)index), default))],
             [new Mark(1, 1).ToOutput(), new(9000, address), .. SignerRecord.Write(Second)]);
         var change = Keyring.Sign(unsigned, address, Pair, [Pair.Keys[0], Pair.Keys[2]]);
         var verdicts = await scene.Submit(Keyring.Sign(unsigned, address, Pair, [Pair.Keys[0]]), change);
@@ -156,6 +157,8 @@ public sealed class SignerChangeTests : IAsyncLifetime
         var unsigned = Transaction.Create(
             [.. coins.Select(coin => new TransactionInput(coin, default))],
             [new Mark(name ?? (uint)coinbase, 1).ToOutput(), new(1000, address), .. sets is null ? [] : SignerRecord.Write(sets)]);
-        return signers is null ? _scene.Miner.Key.Sign(unsigned) : Keyring.Sign(unsigned, address, signers, [.. signers.Keys.Take(signers.Threshold)]);
+        return signers is null
+            ? _scene.Miner.Key.Sign(unsigned)
+            : Keyring.Sign(unsigned, address, signers, [.. signers.Keys.Take(signers.Threshold)]);
     }
 }

@@ -33,7 +33,8 @@ public sealed class SignerSearchTests : IAsyncDisposable
     private readonly OrderedDictionary<Hash256, Signed> _signed = [];
 
     private readonly List<Order> _orders = [];
-    private readonly Dictionary<Hash256, List<SignerSet>> _everHad = Addresses.ToDictionary(one => one, one => new List<SignerSet> { SignerSet.Of(one) });
+    private readonly Dictionary<Hash256, List<SignerSet>> _everHad =
+        Addresses.ToDictionary(one => one, one => new List<SignerSet> { SignerSet.Of(one) });
     private readonly Dictionary<string, int> _seen = new(StringComparer.Ordinal);
     private Random _random = null!;
     private int _ruleFrom = int.MaxValue;
@@ -73,7 +74,7 @@ public sealed class SignerSearchTests : IAsyncDisposable
 
         await Finish();
         Report.Line(string.Join(", ", _seen.Select(one => $"{one.Value} {one.Key}")));
-        Assert.Superset(new HashSet<string>(["changes", "undone blocks", "refused blocks"], StringComparer.Ordinal), _seen.Keys.ToHashSet(StringComparer.Ordinal));
+        Assert.All(["changes", "undone blocks", "refused blocks"], what => Assert.True(_seen.GetValueOrDefault(what) > 0, $"no {what}"));
     }
 
     private void BeginRule()
@@ -162,7 +163,8 @@ public sealed class SignerSearchTests : IAsyncDisposable
         var outputs = coins.ConvertAll(coin => coin.Value with { Amount = coin.Value.Amount - 1 });
         outputs.InsertRange(1, order.Sets is null ? [] : SignerRecord.Write(order.Sets));
         var unsigned = Transaction.Create(
-            coins.ConvertAll(coin => new TransactionInput(coin.Key, default)), [new Mark(order.Name, 1).ToOutput(), .. outputs], version: ++_serial);
+            coins.ConvertAll(coin => new TransactionInput(coin.Key, default)), [new Mark(order.Name, 1).ToOutput(), .. outputs],
+            version: ++_serial);
         var transaction = Keyring.Sign(unsigned, order.Address, signers, keys);
         _signed[DoubleSha256.Of(transaction.Bytes.Span)] = new Signed(transaction, order, keys);
         return transaction;
@@ -171,7 +173,8 @@ public sealed class SignerSearchTests : IAsyncDisposable
     private static async Task Relay(PoolScene from, PoolScene to)
     {
         var pending = (await from.Mempool.Find(await from.Mempool.GetInventory(100), int.MaxValue)).Found;
-        if (pending.Blob.Length > 0) Assert.DoesNotContain((await to.Mempool.Submit(pending, Guid.Empty)).Verdicts, one => one.HasBadSignature);
+        if (pending.Blob.Length > 0)
+            Assert.DoesNotContain((await to.Mempool.Submit(pending, Guid.Empty)).Verdicts, one => one.HasBadSignature);
     }
 
     private async Task Seal(PoolScene node, bool isFull = false)
@@ -278,16 +281,19 @@ public sealed class SignerSearchTests : IAsyncDisposable
         public bool IsBy(SignerSet signers) => Keys.All(signers.Keys.Contains) && Keys.Distinct().Count() >= signers.Threshold;
 
         /// <summary>Returns whether each signature names one of some signers, so that only its verification shows whose it is.</summary>
-        public bool Fits(SignerSet signers) => Transaction.Inputs.All(input => signers.FindKey(Order.Address, input.Signature.Span) is not null);
+        public bool Fits(SignerSet signers) =>
+            Transaction.Inputs.All(input => signers.FindKey(Order.Address, input.Signature.Span) is not null);
     }
 
-    private sealed record ModelState(Dictionary<OutPoint, TransactionOutput> Coins, Dictionary<Hash256, SignerSet> Signers, HashSet<uint> Claims)
+    private sealed record ModelState(
+        Dictionary<OutPoint, TransactionOutput> Coins, Dictionary<Hash256, SignerSet> Signers, HashSet<uint> Claims)
     {
         public bool HasCoins(Transaction transaction) => transaction.Inputs.All(input => Coins.ContainsKey(input.Spends));
 
         public void AddCoins(Transaction maker)
         {
-            foreach (var (index, output) in maker.Outputs.Index().Where(one => one.Item.Amount > 0)) Coins[new(maker.Id, (uint)index)] = output;
+            foreach (var (index, output) in maker.Outputs.Index().Where(one => one.Item.Amount > 0))
+                Coins[new(maker.Id, (uint)index)] = output;
         }
     }
 }

@@ -40,7 +40,8 @@ public sealed class AdoptedSignersTests
         Assert.Equal(RefusalCause.WrongSigners, refusal.Cause);
         Assert.Contains($"1 of 1 key since block {block.Height}", refusal.Detail);
 
-        var signed = signers.Attach(later, payer.Address, new Dictionary<Hash256, byte[]> { [next.Address] = next.SignBytes(later.GetSigningBytes()) });
+        var signed = signers.Attach(
+            later, payer.Address, new Dictionary<Hash256, byte[]> { [next.Address] = next.SignBytes(later.GetSigningBytes()) });
         await network.Seal(1, signed);
         await network.Start(2);
         await network.AwaitFinal(network.All, signed);
@@ -56,7 +57,8 @@ public sealed class AdoptedSignersTests
         async Task<SubmissionFacts> Submit(Transaction transaction)
         {
             using var http = new HttpClient { BaseAddress = new Uri($"http://{network[1].Ports.HttpEndpoint}/api/v1/") };
-            using var answer = await http.PostAsJsonAsync("transactions/batch", new SignedTransactions([Convert.ToHexString(transaction.Bytes.Span)]));
+            using var answer = await http.PostAsJsonAsync(
+                "transactions/batch", new SignedTransactions([Convert.ToHexString(transaction.Bytes.Span)]));
             return (await answer.Content.ReadFromJsonAsync(ApiJson.Default.SubmittedListFacts))!.Transactions[0];
         }
     }

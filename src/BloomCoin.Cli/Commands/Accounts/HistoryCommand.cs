@@ -105,7 +105,8 @@ public static class HistoryCommand
 
         sheet.Add(table);
         foreach (var row in page.Transactions)
-            row.Signers?.WriteTo(sheet, "signers", row.Height is { } height ? Invariant($"set in block {height}") : "set by a pending transaction");
+            row.Signers?.WriteTo(
+                sheet, "signers", row.Height is { } height ? Invariant($"set in block {height}") : "set by a pending transaction");
     }
 
     private static string? Describe(IReadOnlyList<string>? references) => references switch

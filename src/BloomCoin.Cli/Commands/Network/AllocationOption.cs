@@ -47,7 +47,8 @@ internal sealed class AllocationOption : Option<string[]>
     private Payee[]? ReadShared(CommandContext context, string owner, string amount)
     {
         var (signers, fault) = ReadSigners(owner);
-        if (signers is null || !Amount.TryParse(amount, out var units) || units < (ulong)signers.Threshold || units > NetworkDefinition.MaxAllocated)
+        if (signers is null || !Amount.TryParse(amount, out var units)
+            || units < (ulong)signers.Threshold || units > NetworkDefinition.MaxAllocated)
         {
             fault ??= $"{amount} is not an amount from one unit for each signature to {Amount.Format(NetworkDefinition.MaxAllocated)}";
             context.End(ExitCode.Unusable, $"--allocate {owner}={amount}: {fault}");

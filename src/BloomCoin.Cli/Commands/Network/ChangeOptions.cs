@@ -74,7 +74,8 @@ internal sealed class ChangeOptions
         if (parsed.GetValue(_claims) && network.ClaimsFrom is { } from)
             return (null, FormattableString.Invariant($"{_claims.Name} changes nothing: the network has that rule from height {from} on"));
         if (parsed.GetValue(_signers) && network.SignersFrom is { } first)
-            return (null, FormattableString.Invariant($"{_signers.Name} changes nothing: the network has that rule from height {first} on"));
+            return (null,
+                FormattableString.Invariant($"{_signers.Name} changes nothing: the network has that rule from height {first} on"));
         var sealers = network.SealersAt(int.MaxValue).ToList();
         foreach (var key in parsed.GetValue(_removed) ?? [])
         {

@@ -58,7 +58,8 @@ internal sealed class ParentEntry(NodeBranch branch, NetworkDefinition file, Net
         ListChanges(network).LastOrDefault(one => one.Height <= height);
 
     /// <summary>Returns whether an entry changes something beside the sealers and their votes.</summary>
-    private static bool ChangesMore(SealerChange entry) => entry is not { Reward: null, FeeRate: null, AddsClaims: false, AddsSigners: false };
+    private static bool ChangesMore(SealerChange entry) =>
+        entry is not { Reward: null, FeeRate: null, AddsClaims: false, AddsSigners: false };
 
     /// <summary>Lets the sealers and the quorum from before a height stay until a later one. Other changes do not move.</summary>
     private static NetworkDefinition Postpone(NetworkDefinition network, int from, int to)
