@@ -209,6 +209,7 @@ public sealed partial class BloomWallet : IDisposable
     private async Task<Payout> Run(string id, WalletOrder order, TimeSpan wait, bool withReceipts, CancellationToken cancellation)
     {
         using var span = Traces.StartActivity("bloom.wallet.pay")?.SetTag("bloom.order", id);
+        Payer.Coins.Stock.BeginCall();
         try
         {
             var (plain, rounds) = (Marks.Normalise(id), NewRounds(wait > Rounds.Patience ? wait : Rounds.Patience));
@@ -222,6 +223,10 @@ public sealed partial class BloomWallet : IDisposable
         {
             span?.SetStatus(ActivityStatusCode.Error, failure.Message);
             throw;
+        }
+        finally
+        {
+            Payer.Coins.Stock.EndCall();
         }
     }
 

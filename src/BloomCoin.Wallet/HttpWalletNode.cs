@@ -74,10 +74,10 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
     public async Task<ulong?> FindFee(Transaction transaction, CancellationToken cancellation) =>
         (await FindTransaction($"{transaction.Id}", cancellation))?.Transaction.Fee;
 
-    public async Task<bool> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation)
+    public async Task<BlockPlaceFacts?> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation)
     {
         var found = await FindTransaction(FormattableString.Invariant($"{txid}?wait={Math.Ceiling(longest.TotalSeconds)}"), cancellation);
-        return found?.Block?.IsFinal() == true;
+        return found?.Block is { } block && block.IsFinal() ? block : null;
     }
 
     public async Task<bool> IsFinal(int height, CancellationToken cancellation) =>

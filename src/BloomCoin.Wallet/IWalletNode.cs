@@ -40,9 +40,9 @@ internal interface IWalletNode
     IAsyncEnumerable<PaymentEventFacts> Follow(Hash256 address, string? after, CancellationToken cancellation);
 
     /// <summary>
-    /// Returns true as soon as a transaction is final, or false after <paramref name="longest"/>. A node that cannot wait returns at once.
+    /// Returns a transaction's block as soon as it is final, or null after <paramref name="longest"/>. A node that cannot wait returns at once.
     /// </summary>
-    Task<bool> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation);
+    Task<BlockPlaceFacts?> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation);
 
     /// <summary>Returns whether the best chain has a final block at a height above 0.</summary>
     Task<bool> IsFinal(int height, CancellationToken cancellation);

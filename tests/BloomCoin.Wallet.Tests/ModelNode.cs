@@ -130,7 +130,8 @@ internal sealed class ModelNode(ModelChain chain) : NodeStub
         return Lookup(txid) is null ? null : new KnownTransaction(BlockOf(txid));
     });
 
-    public override Task<bool> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation) => Task.FromResult(Wait());
+    public override async Task<BlockPlaceFacts?> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation) =>
+        Wait() ? (await Find(txid, cancellation))?.Block : null;
 
     public override Task<Transaction?> Read(Hash256 txid, CancellationToken cancellation) => Call(() => Lookup(txid));
 

@@ -37,7 +37,8 @@ internal abstract class NodeStub : IWalletNode
     public virtual Task<Hash256?> FindFirstPayment(Hash256 payer, Hash256 payee, int fromHeight, int toHeight, CancellationToken cancellation) =>
         throw new NotSupportedException();
 
-    public virtual Task<bool> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation) => Task.FromResult(false);
+    public virtual Task<BlockPlaceFacts?> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation) =>
+        Task.FromResult<BlockPlaceFacts?>(null);
 
     public Task<bool> IsFinal(int height, CancellationToken cancellation) => Task.FromResult(true);
 

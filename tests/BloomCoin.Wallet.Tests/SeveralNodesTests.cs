@@ -120,6 +120,25 @@ public sealed class SeveralNodesTests : IDisposable
         Assert.InRange(network.CoinReads, 1, 4);
     }
 
+    [Fact]
+    public void A_key_with_one_coin_gets_as_many_as_its_load_needs_and_has_one_again_after_it()
+    {
+        var time = new SimulatedTime();
+        var network = new LaggingNetwork(new(1), time, _key.Address, [1000 * Coin], nodes: 1) { BlockMilliseconds = 2000 };
+        using var node = network.Connect();
+        using var wallet = new BloomWallet(node, _key) { Random = new Random(1) };
+        time.Run(async () =>
+        {
+            await ForEach(400, atOnce: 100, number => wallet.Pay($"{number}", new Payee(TestBlocks.Bob, (ulong)number)));
+            Assert.InRange(await CountCoins(), 100, 500);
+            for (var number = 401; number <= 420; number++) await wallet.Pay($"{number}", new Payee(TestBlocks.Bob, (ulong)number));
+            Assert.Equal(1, await CountCoins());
+        });
+        Assert.Equal(Amounts(420), network.PaidTo(TestBlocks.Bob));
+
+        async Task<int> CountCoins() => (await new HttpWalletNode(node).GetFunds(_key.Address, [0], default)).Value.Outputs.Count;
+    }
+
     /// <summary>Repeats a call that has found no node, and so has submitted nothing.</summary>
     private static async Task<Payout> UntilAnswered(Func<Task<Payout>> call)
     {

@@ -300,13 +300,13 @@ public sealed class WalletTests : IDisposable
         Assert.Equal(TimeSpan.Zero, time.GetElapsedTime(0));
     }
 
-    [Theory, InlineData(false), InlineData(true)]
-    public async Task A_node_that_does_not_wait_or_wrongly_says_final_is_polled_with_pauses(bool saysFinal)
+    [Fact]
+    public async Task A_node_that_does_not_wait_is_polled_with_pauses()
     {
         _chain.Fund(_key.Address, 50 * Coin);
         var waits = 0;
         _node.Seals = false;
-        _node.Wait = () => (_node.Seals = ++waits > 10) || saysFinal;
+        _node.Wait = () => _node.Seals = ++waits > 10;
         Assert.True((await _wallet.Pay("polled", new Payee(TestBlocks.Bob, Coin))).IsFinal);
         Assert.InRange(_wallet.Time.GetElapsedTime(0).TotalMilliseconds, 9 * 20, 1000);
     }

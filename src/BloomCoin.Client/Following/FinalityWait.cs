@@ -22,10 +22,6 @@ internal sealed class FinalityWait(IBloomClient node, TimeProvider time)
 
     public static FinalityWait Of(IBloomClient node, TimeProvider time) => Shared.GetValue(node, _ => new FinalityWait(node, time));
 
-    /// <summary>Returns true as soon as a transaction is in a final block, or false after <paramref name="longest"/>.</summary>
-    public async Task<bool> Wait(Hash256 txid, TimeSpan longest, CancellationToken cancellation) =>
-        await FindWhenFinal(txid, longest, cancellation) is not null;
-
     /// <summary>Returns a transaction as soon as it is in a final block, or null after <paramref name="longest"/>.</summary>
     public async Task<FoundTransaction?> FindWhenFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation)
     {

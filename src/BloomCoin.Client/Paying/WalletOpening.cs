@@ -84,8 +84,10 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
             ? new(BlockPlaceFacts.Of(found.Height, found.Header, found.Confirmations))
             : null;
 
-    public Task<bool> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation) =>
-        Translate(FinalityWait.Of(node, TimeProvider.System).Wait(txid, longest, cancellation));
+    public async Task<BlockPlaceFacts?> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation) =>
+        await Translate(FinalityWait.Of(node, TimeProvider.System).FindWhenFinal(txid, longest, cancellation)) is { } found
+            ? BlockPlaceFacts.Of(found.Height, found.Header, found.Confirmations)
+            : null;
 
     public async Task<bool> IsFinal(int height, CancellationToken cancellation) =>
         await Translate(node.Chain.ListBlocks(height, 1, cancellation)) is [{ Confirmations: null or { IsFinal: true } }];

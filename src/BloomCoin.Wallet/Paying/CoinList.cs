@@ -27,6 +27,17 @@ internal sealed class CoinList(AvailableFacts facts, Dictionary<UInt128, Claim?>
     /// <summary>Whether another node has shown more blocks.</summary>
     public bool IsBehind { get; init; }
 
+    /// <summary>The number of listed coins, with those that payments from this list have added or taken away.</summary>
+    public int Count { get; set; } = facts.Outputs.Count;
+
+    /// <summary>Returns the coins of a payment, and then some of the smallest confirmed coins that are free.</summary>
+    public AvailableFacts InputsWith(Payment payment, int more, Func<OutPoint, bool> isTaken)
+    {
+        var inputs = payment.Transaction.Inputs.Select(input => input.Spends).ToHashSet();
+        var own = Enumerable.Range(0, _coins.Length).ToLookup(at => inputs.Contains(_coins[at].Output));
+        return With([.. own[true].Select(at => facts.Outputs[at]), .. Free(own[false].Reverse(), isPending: false, isTaken).Take(more)]);
+    }
+
     /// <summary>Returns the largest free coin that a transaction has made; null if the list has none.</summary>
     public SpendableCoin? FindChange(Hash256 txid, Func<OutPoint, bool> isTaken) =>
         Array.FindIndex(_coins, coin => coin.Output.TxId == txid && !isTaken(coin.Output)) is >= 0 and var at ? _coins[at] : null;

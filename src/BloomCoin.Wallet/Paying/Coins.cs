@@ -29,6 +29,8 @@ internal sealed class Coins(Claims claims, TimeProvider time) : IDisposable
 
     private long _requests, _submitted;
 
+    public CoinStock Stock { get; } = new();
+
     /// <summary>Chooses coins from a recent list, and takes them. Call <see cref="EndSubmission"/> for a choice that has steps.</summary>
     /// <param name="name">The name of the part. The list has its look-up.</param>
     /// <param name="choose">Makes the choice.</param>

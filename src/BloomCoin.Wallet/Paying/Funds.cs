@@ -37,6 +37,9 @@ internal sealed class Funds(AvailableFacts available, Keyring key, WalletOrder o
     /// <summary>The coins that the next payment must spend, such as the oldest one while the network lacks the rule of claims.</summary>
     public IReadOnlyList<SpendableCoin> Required { get; set; } = available.MustSpend is { } coin ? [Convert(coin)] : [];
 
+    /// <summary>The least number of coins in the change of the next payment.</summary>
+    public int KeptCoins { get; init; }
+
     public static async Task<Funds> Of(AvailableFacts available, Payer payer, WalletOrder order, CancellationToken cancellation)
     {
         var isEmpty = available is { Available: 0, Immature: 0, Waiting: 0 };
@@ -68,7 +71,7 @@ internal sealed class Funds(AvailableFacts available, Keyring key, WalletOrder o
     /// <param name="refusal">Why there is no transaction.</param>
     public List<FundsStep> Next(OrderPart part, bool hasPendingJoins, out FundsRefusal? refusal)
     {
-        var steps = Next(_purse, part, Required, out refusal);
+        var steps = Next(_purse, part, Required, out refusal, KeptCoins);
         if (steps is [{ Part: not null }]) return steps;
         if (!hasPendingJoins || available.Waiting == 0 || !JoinsInParallel || refusal is { IsTemporary: false }) return steps;
 

@@ -78,6 +78,8 @@ internal sealed class OrderClaims(Claims claims, string id, JournaledOrder? jour
     /// <summary>Takes note of the claim of a part, and reads its transaction unless that is known.</summary>
     public async Task Set(int number, Claim? claim)
     {
+        // A final part proves the digest of the first one, so an answer with another one is out of date.
+        if (number == 0 && claim?.Digest != this[0]?.Digest && _parts.Exists(known => known?.IsFinal == true)) return;
         if (claim is { Transaction: null })
         {
             claim = this[number] is { } known && known.Txid == claim.Txid
@@ -93,6 +95,15 @@ internal sealed class OrderClaims(Claims claims, string id, JournaledOrder? jour
         }
 
         if (number < _parts.Count) _parts[number] = claim;
+    }
+
+    /// <summary>Waits a moment until a transaction is final. If it has a claim here, the node's answer saves a look-up.</summary>
+    public async Task<Outcome> Await(Hash256 txid)
+    {
+        if (await rounds.AwaitFinal(txid, cancellation) is not { } block) return Outcome.Waiting;
+        if (_parts.FindIndex(claim => claim?.Txid == txid && !claim.IsFinal) is not (>= 0 and var number)) return Outcome.Waiting;
+        _parts[number] = _parts[number]! with { Block = block };
+        return Outcome.Advanced;
     }
 
     /// <summary>Takes note of a claim that has replaced a pending one. The pending later parts have left the mempool with that one.</summary>

@@ -71,10 +71,11 @@ internal sealed class Rounds(IWalletNode node, TimeProvider time, Random random,
                 var outcome = await round();
                 if (outcome == Outcome.Done) return true;
                 (_answered, _failures) = (time.GetTimestamp(), 0);
-                if (outcome != Outcome.Advanced) _stalls++;
-                if (outcome == Outcome.ToldFinal && _stalls > 1) pause = ShortestPause - time.GetElapsedTime(begun);
-                if (outcome == Outcome.Waiting) pause = Vary(UsualPause()) - time.GetElapsedTime(begun);
-                if (outcome == Outcome.Waiting && Elapsed >= LongestPause) await ExplainWait(cancellation);
+                if (outcome == Outcome.Waiting)
+                {
+                    (pause, _stalls) = (Vary(UsualPause()) - time.GetElapsedTime(begun), _stalls + 1);
+                    if (Elapsed >= LongestPause) await ExplainWait(cancellation);
+                }
             }
             catch (NodeException failure) when (MayPass(failure, ++_failures))
             {
@@ -130,16 +131,17 @@ internal sealed class Rounds(IWalletNode node, TimeProvider time, Random random,
     /// <summary>Makes a request until a node answers it, but only a few times in a row.</summary>
     public async Task<T> AskAny<T>(Func<Task<T>> ask) => (await AskEach(async () => new NodeAnswer<T>(await ask()), _ => true))[0].Value;
 
-    /// <summary>Lets the node end the pause when a transaction is final. The answer decides nothing: the next round asks again.</summary>
-    public async Task<Outcome> AwaitFinal(Hash256 txid, CancellationToken cancellation)
+    /// <summary>Waits at the node instead of pausing, and returns the block of a transaction if it is final by then.</summary>
+    public async Task<BlockPlaceFacts?> AwaitFinal(Hash256 txid, CancellationToken cancellation)
     {
         try
         {
-            return await node.WaitUntilFinal(txid, LongestPause, cancellation) ? Outcome.ToldFinal : Outcome.Waiting;
+            return await node.WaitUntilFinal(txid, LongestPause, cancellation);
         }
-        catch (NodeException)
+        catch (NodeException failure) when (failure is { IsLasting: false, IsCrowded: false })
         {
-            return Outcome.Waiting;   // a proxy may fail only this request
+            Note($"{failure.Message}; trying again");   // a proxy may fail only this request
+            return null;
         }
     }
 
@@ -193,9 +195,6 @@ internal enum Outcome
 {
     /// <summary>The order waits for a block, or for a node that is a moment behind.</summary>
     Waiting,
-
-    /// <summary>A node has ended the wait for a transaction. The next round sees whether it is final.</summary>
-    ToldFinal,
 
     /// <summary>The round has made progress, so the next one follows at once.</summary>
     Advanced,

@@ -50,7 +50,7 @@ internal sealed class DraftWriter(Payer payer, string id, Rounds rounds, Cancell
         await _claims.LookUp();
         if (_claims.Open.FirstOrDefault() is not { } open) return Outcome.Done;
         rounds.Note($"{id} has the transaction {open.Txid}: waiting until a block decides");
-        return await rounds.AwaitFinal(open.Txid, cancellation);
+        return await _claims.Await(open.Txid);
     }, cancellation);
 
     private async Task<OrderDraft> Write(WalletOrder order, int first, List<OrderPart> parts)

@@ -52,5 +52,6 @@ public sealed class FinalityWaitTests
         Assert.True(await Wait());
     }
 
-    private Task<bool> Wait() => FinalityWait.Of(_chain.Node, _time).Wait(_payment.Id, Longest, TestContext.Current.CancellationToken);
+    private async Task<bool> Wait() =>
+        await FinalityWait.Of(_chain.Node, _time).FindWhenFinal(_payment.Id, Longest, TestContext.Current.CancellationToken) is not null;
 }

@@ -33,9 +33,11 @@ public sealed class PayrollTests : IDisposable
         await using (var proxy = await ReverseProxy.Start(Browser.At(network[0])))
         {
             var (submissions, third) = (0, new TaskCompletionSource());
-            proxy.Intercept = (context, _) => context.Request.Method == "POST" && ++submissions == 3 && third.TrySetResult()
-                ? Task.Delay(Timeout.Infinite, context.RequestAborted)
-                : null;
+            proxy.Intercept = (context, _) =>
+            {
+                var isThird = context.Request.Method == "POST" && ++submissions == 3 && third.TrySetResult();
+                return isThird ? Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, context.RequestAborted) : null;
+            };
             await using var first = ChildProcess.Start("bloom", ["--node", $"{proxy.Address}", .. pay]);
             await third.Task.WaitAsync(Eventually.Limit);
             first.Kill();
