@@ -82,6 +82,7 @@ internal sealed class FilledValues
             new ReadOnlyMemory<byte>(hash.ToArray()), new Dictionary<string, int> { ["Peer"] = number },
             Transaction.CreateCoinbase(number, 5, hash), TestBlocks.Genesis, Draft, Proof, Proof.Proposal, Proof.Amendment, Proof.Commits,
             ChainWork.FromBytes(hash.ToArray()), PaymentFee.PerByte(3), PaymentPosition.Of(new(1, hash), new(2, hash), [pending]),
+            new SignerSet(1, [hash]),
             WalletOrder.All(new Payee(hash, 1, "INV-1") { Network = "0123abcd" }) with { Fee = PaymentFee.Fixed(7) },
         ];
     }

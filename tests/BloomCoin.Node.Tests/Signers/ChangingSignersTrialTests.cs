@@ -44,7 +44,8 @@ public sealed class ChangingSignersTrialTests(PostgreSqlServer server) : IAsyncD
         var (service, treasury) = (new Account(_keys[0].Address, [_keys[0]]), new Account(_keys[2].Address, [_keys[3], _keys[4]]));
         var (before, after) = (SetOf(_keys[2..5]), SetOf(_keys[5..8]));
         var start = new WalletOrder([.. Enumerable.Repeat(new Payee(service.Address, 5_000_000), 8), new(treasury.Address, 50_000_000)]);
-        using (var bank = new BloomWallet(_apis[1], _network.Files.Keys[0])) await bank.Pay("start", start);
+        using var bank = new BloomWallet(_apis[1], _network.Files.Keys[0]);
+        await bank.Pay("start", start);
         using (var alone = new BloomWallet(_apis[1], _keys[2])) await alone.ChangeSigners(before, _keys[2..4]);
 
         using var end = new CancellationTokenSource();
@@ -65,9 +66,10 @@ public sealed class ChangingSignersTrialTests(PostgreSqlServer server) : IAsyncD
         await Task.WhenAll(running);
 
         await _network.Start(Sealers);
-        await _network.HealAndVerify();
+        await _network.AwaitFinal(_network.All, (await bank.Pay("end", new Payee(service.Address, 1))).Parts[0].Transaction);
         foreach (var node in _network.All)
         {
+            await _network.Judge.Verify(_network[node]);
             await using var client = await Bloom.Connect(_network[node]);
             var paid = await client.Node.Ledger.GetUnspent(_keys[8].Address, after: null, count: 1000);
             Assert.Equal(service.Amounts.Concat(treasury.Amounts).Order(), paid.Select(coin => coin.Amount).Order());
