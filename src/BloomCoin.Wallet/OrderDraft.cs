@@ -5,8 +5,8 @@ using BloomCoin.Chain;
 using BloomCoin.Keys;
 using BloomCoin.Wallet.Paying;
 using BloomCoin.Wallet.Signing;
-using static BloomCoin.Wallet.Signing.DraftContent;
 using static System.FormattableString;
+using static BloomCoin.Wallet.Signing.DraftContent;
 
 namespace BloomCoin.Wallet;
 
