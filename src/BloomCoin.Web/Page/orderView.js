@@ -1,5 +1,6 @@
 // Shows the payees of an order, and an order as a whole. The wallet and the search use it.
 import { make } from "./dom.js";
+import { timeOf } from "./earlier.js";
 import { isFinal } from "./final.js";
 import { Cancelled } from "./marks.js";
 import { sumOf } from "./outputs.js";
@@ -75,7 +76,8 @@ export function showWhole(whole, table, paidHeadline = "Paid") {
     transactionLink(txid)));
   return [
     verdict(tone, headline, paid.length > 0 && largeAmount(sumOf(paid)), sentence(words)),
-    ticket([["Order id", quoted(id)], ["Paid", total(paid)], ["Not final yet", total(coming)], ["Not paid", total(unpaid)],
+    ticket([["Order id", quoted(id)], ["Begun", timeOf(claims[0]?.block ?? {})],
+      ["Paid", total(paid)], ["Not final yet", total(coming)], ["Not paid", total(unpaid)],
       [claims.length === 1 ? "Transaction" : "Transactions", make("div", { id: "claims" }, links)]]),
     listed.length > 0 && listPayees(listed),
     strangers.length > 0 && make("h2", null, "Not in this table"),
