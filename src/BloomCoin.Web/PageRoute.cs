@@ -14,7 +14,7 @@ namespace BloomCoin.Web;
 /// <summary>GET /, the URLs of the explorer and the wallet, and their files.</summary>
 internal static class PageRoute
 {
-    /// <summary>A page has up to 170 kB, which take longer than the usual limit of a request on a slow link.</summary>
+    /// <summary>A page has up to 260 kB, which take longer than the usual limit of a request on a slow link.</summary>
     private static readonly TimeSpan PageTimeout = TimeSpan.FromMinutes(2);
 
     /// <summary>The URLs of the pages, and the module that shows each.</summary>

@@ -66,7 +66,7 @@ public sealed class PayeeRoutesTests
     {
         using var web = await WebServer.Start();
         var read = await Post(web, $"Wages\nrecipient\tamount\treference\tmemo\n{Payee}\t1,50 BLOOM\tINV-1\tthanks");
-        Assert.Equal($$"""[{"address":"{{Payee}}","amount":150000000,"reference":"INV-1"}]""", read["payees"]!.ToJsonString());
+        Assert.Equal($$"""[{"address":"{{Payee}}","amount":150000000,"reference":"INV-1","note":"thanks"}]""", read["payees"]!.ToJsonString());
         Assert.StartsWith("addresses from the column \"recipient\"", read["columns"]!.GetValue<string>(), StringComparison.Ordinal);
         Assert.Equal(["line 1: Wages", "the column \"memo\""], read["ignored"]!.AsArray().Select(part => part!.GetValue<string>()));
     }
