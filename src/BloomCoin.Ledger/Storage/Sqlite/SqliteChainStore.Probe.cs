@@ -24,7 +24,12 @@ internal sealed partial class SqliteChainStore
 
     public override async Task<string?> ProbeWrite(CancellationToken cancellation = default)
     {
-        await _writer.InTurn(_ => Task.FromResult(TouchFile()), cancellation, UsualWrite);
+        await _writer.InTurn(db =>
+        {
+            TouchFile();
+            Checkpoints.StartIfFull(db);   // probes alone fill the log of an idle node
+            return Task.FromResult(true);
+        }, cancellation, UsualWrite);
         return null;
     }
 
@@ -37,7 +42,7 @@ internal sealed partial class SqliteChainStore
     /// Writes a number to the first page of the file, and reads it from the file that is at the path. The write reaches only the
     /// write-ahead log, which reuses its old pages. So the free space and the checkpoints are checked too.
     /// </summary>
-    private bool TouchFile()
+    private void TouchFile()
     {
         MempoolFile?.RequireFile();
         using var connection = source.OpenConnection();
@@ -66,7 +71,6 @@ internal sealed partial class SqliteChainStore
         }
 
         foreach (var file in (SqliteDataSource?[])[source, MempoolFile, OrleansFile]) file?.CheckDisk();
-        return true;
     }
 
     /// <summary>Returns the free bytes of the fullest disk among those of the data folder and its databases.</summary>

@@ -334,7 +334,7 @@ internal sealed partial class SqliteChainStore(
     /// <summary>Stores blocks and their outputs at the end of the best chain.</summary>
     private async Task WriteBest(StoreSession db, SqliteLedger ledger, IReadOnlyList<StoredBlock> blocks, CoinChanges coins)
     {
-        await Checkpoints.FitTo(db, blocks.Sum(block => block.Transactions.Count));
+        Checkpoints.FitTo(blocks.Sum(block => block.Transactions.Count));
         await _cache.FitTo(db, blocks);
         using SqliteStatement best = new(db, InsertBest), body = new(db, InsertBody);
         var placed = await InsertHeaders(db, blocks);

@@ -24,35 +24,38 @@ internal sealed class SqliteCheckpoints(SqliteDataSource source, SqliteWriter wr
 
     private const int OnlyCount = -1;   // SQLITE_CHECKPOINT_NOOP
 
-    /// <summary>Is opened together with the writer's, because another file may be at the path later.</summary>
+    private readonly Lock _lock = new();
+
+    /// <summary>Is opened at the first commit, because another file may be at the path later.</summary>
     private SqliteConnection? _connection;
 
-    private int _pageBytes, _fullPages;
+    private int _pageBytes, _transactions;
+    private bool _isDisposed;
 
     /// <summary>The running or last copy. It never fails, and no caller has to wait for it, because the log is durable.</summary>
     public Task Copying { get; private set; } = Task.CompletedTask;
 
     /// <summary>Fits the length of the log to an append, in the turn of that append.</summary>
-    public async Task FitTo(StoreSession db, int transactions)
-    {
-        _connection ??= source.OpenAgain();
-        if (_pageBytes == 0) _pageBytes = await db.First("PRAGMA page_size", row => row.GetInt32(0));
-        _fullPages = (int)Math.Clamp((long)transactions * PagesPerTransaction, shortestLog / _pageBytes, LongestLog / _pageBytes);
-        raw.sqlite3_wal_autocheckpoint(HandleOf(db), 2 * _fullPages);
-    }
+    public void FitTo(int transactions) => _transactions = transactions;
 
-    /// <summary>Starts a copy if the log is full. Runs in the writer's turn, after a commit.</summary>
+    /// <summary>Starts a copy if the log is full. Runs in the writer's turn, after a commit, and so reports no failure.</summary>
     public void StartIfFull(StoreSession db)
     {
-        if (_connection is null || !Copying.IsCompleted) return;
+        using var locked = _lock.EnterScope();
+        if (_isDisposed || !TryOpen()) return;
+        var full = (int)Math.Clamp((long)_transactions * PagesPerTransaction, shortestLog / _pageBytes, LongestLog / _pageBytes);
+        raw.sqlite3_wal_autocheckpoint(HandleOf(db), 2 * full);
+        if (!Copying.IsCompleted) return;
         raw.sqlite3_wal_checkpoint_v2(HandleOf(db), "main", OnlyCount, out var pages, out _);
-        if (pages < _fullPages) return;
+        if (pages < full) return;
         using var unrelated = ExecutionContext.SuppressFlow();
         Copying = Task.Factory.StartNew(Copy, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).Unwrap();
     }
 
+    /// <remarks>Waits for a running copy, which needs the writer.</remarks>
     public void Dispose()
     {
+        lock (_lock) _isDisposed = true;
         Copying.GetAwaiter().GetResult();
         _connection?.Dispose();
     }
@@ -68,6 +71,21 @@ internal sealed class SqliteCheckpoints(SqliteDataSource source, SqliteWriter wr
         using var row = checkpoint.ExecuteReader();
         row.Read();
         return (row.GetInt32(1), row.GetInt32(2));
+    }
+
+    private bool TryOpen()
+    {
+        if (_pageBytes > 0) return true;
+        try
+        {
+            using var size = new SqliteCommand("PRAGMA page_size", _connection ??= source.OpenAgain());
+            _pageBytes = (int)(long)size.ExecuteScalar()!;
+            return true;
+        }
+        catch (SqliteException)
+        {
+            return false;   // the next commit tries again
+        }
     }
 
     private async Task Copy()

@@ -107,6 +107,22 @@ public sealed class SqliteChainStoreTests : ChainStoreRules
         long ReadLength() => new FileInfo(Path.Combine(_directory, "chain.db-wal")).Length;
     }
 
+    [Fact]
+    public async Task The_probes_of_an_idle_node_do_not_let_the_log_grow()
+    {
+        const int LogBytes = 1 << 16;
+        await Reopen();   // empties the log
+        await using var source = SqliteDataSource.ForChain(Path.Combine(_directory, "chain.db"));
+        using var store = new SqliteChainStore(source, shortestLog: LogBytes);
+        for (var probe = 0; probe < 100; probe++)
+        {
+            await store.ProbeWrite();
+            await store.Checkpoints.Copying;
+        }
+
+        Assert.InRange(new FileInfo($"{source.Path}-wal").Length, LogBytes, LogBytes * 1.2);
+    }
+
     [Fact]   // the edit shows which answers come from memory
     public async Task An_input_and_a_claim_are_read_once_until_a_write_that_is_no_append_and_no_vote()
     {
