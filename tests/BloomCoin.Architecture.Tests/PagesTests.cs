@@ -46,15 +46,14 @@ public sealed partial class PagesTests
     }
 
     [Fact]
-    public void The_figures_in_the_tables_of_the_README_are_those_of_the_page_on_performance()
+    public void The_figures_of_the_README_are_those_of_the_page_on_performance()
     {
-        var figures = File.ReadLines(Path.Combine(Repository.Root.FullName, "README.md"))
-            .Where(line => line.StartsWith("| ", StringComparison.Ordinal) && !line.Contains("./dev bench", StringComparison.Ordinal))
-            .Select(row => row[row.IndexOf('|', 1)..]).Where(cells => char.IsAsciiDigit(cells[2])).ToList();
+        var figures = File.ReadAllText(Path.Combine(Repository.Root.FullName, "README.md")).Split("](docs/performance.md")[..^1]
+            .Select(text => text[(text.LastIndexOf('[') + 1)..]).Where(link => link.Any(char.IsAsciiDigit)).ToList();
         Assert.NotEmpty(figures);
         Rule.Check(
-            "The README repeats only figures of docs/performance.md.", "Copy the cells from that page.",
-            figures.Where(cells => !Read("performance.md").Contains(cells, StringComparison.Ordinal)));
+            "The README repeats only figures of docs/performance.md.", "Copy the text of the link from that page.",
+            figures.Where(figure => !Read("performance.md").Contains(figure, StringComparison.Ordinal)));
     }
 
     [Theory, MemberData(nameof(LinkingPages))]
