@@ -52,6 +52,20 @@ public sealed class AgentKeyTests : IDisposable
         }
     }
 
+    [Fact]
+    public async Task An_address_moves_to_a_key_in_an_agent_which_then_pays_and_signs_a_draft()
+    {
+        using PrivateKey old = PrivateKey.Generate(), next = _key.For(old.Address);
+        var chain = new ModelChain();
+        chain.Fund(old.Address, Coin);
+        var node = new SignersNode(chain, new ModelNode(chain) { Seals = true }, old.Address);
+        using BloomWallet before = new(node, old) { Time = new SkippingTime() }, after = new(node, next) { Time = new SkippingTime() };
+        await before.Rekey(next);
+        await after.Pay("one", new Payee(TestBlocks.Bob, 1));
+        await before.Submit((await before.Draft("two", new WalletOrder(new Payee(TestBlocks.Bob, 2))))!.Sign(next));
+        Assert.Equal([1ul, 2], chain.PaidTo(TestBlocks.Bob));
+    }
+
     /// <param name="percent">The share of the balance that the payees get together; 100 is the amount all.</param>
     /// <param name="reference">The length of each reference.</param>
     private async Task Pay(int coins, int payees, int percent, int reference, bool isChainFull)
