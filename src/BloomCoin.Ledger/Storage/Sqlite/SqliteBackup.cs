@@ -61,7 +61,7 @@ public static class SqliteBackup
         }
         catch (SqliteException failure)
         {
-            throw SqliteChainStore.FailureOf(failure).IsDamage ? Damaged(failure.Message) : new IOException(failure.Message, failure);
+            throw SqliteFailure.Of(failure).IsDamage ? Damaged(failure.Message) : new IOException(failure.Message, failure);
         }
         finally
         {

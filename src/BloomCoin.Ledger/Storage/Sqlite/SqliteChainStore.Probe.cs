@@ -53,7 +53,7 @@ internal sealed partial class SqliteChainStore
         {
             using (Commits.Begin()) Execute(connection, $"PRAGMA user_version = {++_probes}");
         }
-        catch (SqliteException e) when (IsLock(e))
+        catch (SqliteException e) when (SqliteFailure.IsLock(e))
         {
             throw new ChainStoreException("another program holds the lock on the database: close it", isTransient: true, e) { Condition = ConditionKind.TipHeld };
         }

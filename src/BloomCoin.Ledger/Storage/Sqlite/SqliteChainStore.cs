@@ -70,8 +70,6 @@ internal sealed partial class SqliteChainStore(
 
     private const string DeleteTransaction = "DELETE FROM mempool WHERE txid = @txid";
 
-    private const int Busy = 5, Locked = 6, Corrupt = 11, NoDatabase = 26;   // https://www.sqlite.org/rescode.html
-
     internal static readonly LedgerStatements Statements = new() { SelectHolder = SelectHolder, CutHistory = CutHistory };
 
     private readonly SqliteWriter _writer = new(source, db => db.Execute($"PRAGMA cache_size = -{SqliteWriterCache.LeastKiB}"));
@@ -159,9 +157,6 @@ internal sealed partial class SqliteChainStore(
         _writer.Dispose();
     }
 
-    public static ChainStoreException FailureOf(SqliteException e) =>
-        new($"the database failed: {e.Message}", IsLock(e), e) { IsDamage = e.SqliteErrorCode is Corrupt or NoDatabase };
-
     public override Task<bool> Append(
         long epoch, ChainTip? expected, IReadOnlyList<StoredBlock> blocks, CancellationToken cancellation = default)
     {
@@ -206,7 +201,7 @@ internal sealed partial class SqliteChainStore(
         catch (SqliteException e)
         {
             cancellation.ThrowIfCancellationRequested();
-            throw FailureOf(e);
+            throw SqliteFailure.Of(e);
         }
     }, cancellation);
 
@@ -392,8 +387,6 @@ internal sealed partial class SqliteChainStore(
             command?.Dispose();
         }
     }
-
-    private static bool IsLock(SqliteException e) => e.SqliteErrorCode is Busy or Locked;
 
     /// <summary>Stores the headers of the new blocks, and returns all blocks with their row ids.</summary>
     private static async Task<List<PlacedBlock>> InsertHeaders(StoreSession db, IReadOnlyList<StoredBlock> blocks)

@@ -234,7 +234,7 @@ internal sealed class SqliteWriter(SqliteDataSource source, Func<StoreSession, T
         }
         catch (SqliteException e)
         {
-            throw SqliteChainStore.FailureOf(e);
+            throw SqliteFailure.Of(e);
         }
         finally
         {

@@ -138,7 +138,7 @@ public sealed class SqliteOpeningTests : IDisposable
 
     [Theory, InlineData(5, true), InlineData(6, true), InlineData(13, false), InlineData(10, false), InlineData(11, false)]   // sqlite.org/rescode.html
     public void Only_a_held_lock_is_transient(int code, bool transient) =>
-        Assert.Equal(transient, SqliteChainStore.FailureOf(new SqliteException("x", code)).IsTransient);
+        Assert.Equal(transient, SqliteFailure.Of(new SqliteException("x", code)).IsTransient);
 
     [Fact]
     public async Task A_full_disk_fails_the_append_and_leaves_the_tip()
