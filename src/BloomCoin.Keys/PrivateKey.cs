@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.ComponentModel;
 using System.Security.Cryptography;
+using System.Text.Json.Serialization;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
@@ -32,6 +33,7 @@ public sealed class PrivateKey : IDisposable
     public Hash256 Address { get; private set; }
 
     /// <summary>The Ed25519 public key, by which an address names its signers.</summary>
+    [JsonIgnore]
     public Hash256 PublicKey { get; }
 
     /// <summary>What signs outside this process; null for a key with a seed.</summary>

@@ -125,7 +125,8 @@ public sealed class OrderDraft : IEncodedValue<OrderDraft>
     /// <exception cref="SignerException">The external signer of the key has failed.</exception>
     public OrderDraft Sign(PrivateKey key)
     {
-        if (!IsAsked(Content, key.PublicKey)) throw new ArgumentException($"the key {key.PublicKey} is no signer of {Payer}");
+        if (!IsAsked(Content, key.PublicKey))
+            throw new ArgumentException($"the key {key.PublicKey} is no signer of {Payer}", nameof(key));
         if (_signatures.ContainsKey(key.PublicKey)) return this;
         byte[][] made = [.. Content.Steps.Select(step => Keyring.SignatureOf(step.Transaction, key))];
         var entry = new DraftSignatures($"{key.PublicKey}", Array.ConvertAll(made, Convert.ToHexStringLower));

@@ -32,6 +32,7 @@ public sealed class PythonNamesTests
 
         using var python = Process.Start(new ProcessStartInfo("python3", ["-c", Compare, RepositoryFile.Path("docs", "samples", "pay.py")])
         {
+            UseShellExecute = false,
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
         })!;

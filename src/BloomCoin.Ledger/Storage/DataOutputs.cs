@@ -9,7 +9,7 @@ namespace BloomCoin.Ledger.Storage;
 /// </remarks>
 internal static class DataOutputs
 {
-    /// <summary>The owner that unspent data shares. No key has this address, because it is not a point of the curve.</summary>
+    /// <summary>The one owner that all unspent data shares. No key has this address, because it is not a point of the curve.</summary>
     public static readonly Hash256 Nobody = new([2, .. new byte[Hash256.Length - 1]]);
 
     /// <summary>Returns the value of <c>output.data</c> for a new row.</summary>

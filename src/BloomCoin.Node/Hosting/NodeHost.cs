@@ -32,7 +32,6 @@ internal sealed class NodeHost : IAsyncDisposable
         {
             await CheckPeerTls(node.Application.Services);
             await node.Application.StartAsync();
-            await RunningSilos.RequireSupportedVersions(node.Application, TimeProvider.System);
             return node;
         }
         catch (Exception exception)

@@ -25,6 +25,9 @@ internal static partial class Marks
     /// <summary>The most outputs for the payees of a part. An SSH agent can sign them together with 52 inputs.</summary>
     private const int PartOutputs = 200;
 
+    /// <summary>The most parts of an order. A digest has two bytes for their number.</summary>
+    private const int MaxParts = ushort.MaxValue;
+
     /// <summary>Returns an id without what files and shells add, and what no person sees.</summary>
     /// <exception cref="ArgumentException">The id is blank or too long.</exception>
     public static string Normalise(string id)
@@ -80,7 +83,7 @@ internal static partial class Marks
             parts[^1].Payees.Add(order.Payees[at]);
         }
 
-        if (parts.Count > ushort.MaxValue) throw new PaymentException($"the order needs more than {ushort.MaxValue} transactions");
+        if (parts.Count > MaxParts) throw new PaymentException($"the order needs more than {MaxParts} transactions");
         var hash = Mark.ReadHalf(HashOf(parts.SelectMany(part => part.Payees), order.PaysAll));
         var digest = (hash & ~(UInt128)ushort.MaxValue) | (uint)parts.Count;
         return [.. parts.Select((part, number) => new OrderPart(new Mark(NameOf(id, number), digest), part.First, part.Payees))];

@@ -41,7 +41,7 @@ internal sealed partial class PostgreSqlChainStore
             ("txids", Txids(outputs)),
             ("positions", Positions(outputs)),
             ("amounts", coins.ConvertAll(one => (long)one.Coin.Amount)),
-            ("addresses", made.Select(one => OwnerOf(one.Key, one.Value).ToArray()).ToList()),
+            ("addresses", made.Select(one => DataOutputs.OwnerOf(one.Key, one.Value).ToArray()).ToList()),
             ("heights", coins.ConvertAll(one => one.Coin.Height)),
             ("coinbases", coins.ConvertAll(one => one.Coin.IsCoinbase)),
             ("spent", coins.ConvertAll(one => one.SpentHeight)),
@@ -49,13 +49,6 @@ internal sealed partial class PostgreSqlChainStore
         ];
         foreach (var statement in PostgreSqlLayout.InsertCoins) Add(batch, statement, columns);
     }
-
-    /// <summary>
-    /// Only marks lose their row in <c>owner</c>. During an upgrade, silos of 0.14.0 read references there, and would report a payment
-    /// without its reference.
-    /// </summary>
-    private static Hash256 OwnerOf(OutPoint output, StoredCoin made) =>
-        output.Index == 0 ? DataOutputs.OwnerOf(output, made) : made.Coin.Address;
 
     /// <summary>Adds the queries whose results <see cref="ReadBefore"/> reads.</summary>
     private static void AddBefore(NpgsqlBatch batch, HistoryChanges changes)

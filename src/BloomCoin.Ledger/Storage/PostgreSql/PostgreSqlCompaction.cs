@@ -3,13 +3,14 @@ using System.Data.Common;
 namespace BloomCoin.Ledger.Storage;
 
 /// <summary>Replaces the tables coin and history of sql/postgresql/chain by those of sql/postgresql/compact.</summary>
-/// <remarks>A silo that still writes the old tables can store no block afterwards, because they are views, and ends.</remarks>
+/// <remarks>These scripts change what a row means, so they run only while no silo does.</remarks>
 internal static class PostgreSqlCompaction
 {
     /// <summary>An expression that is true in a compact database.</summary>
     public const string HasCompactTables = "to_regclass('maker') IS NOT NULL";
 
-    private const string IsCompact = $"SELECT {HasCompactTables}";
+    /// <summary>Whether the last script has run. No silo of a version without it can read what the later ones write.</summary>
+    private const string IsCurrent = "SELECT EXISTS (SELECT FROM pg_attribute WHERE attrelid = to_regclass('output') AND attname = 'data')";
 
     private const string IsEmpty = "SELECT hash IS NULL FROM tip";
 
@@ -22,15 +23,15 @@ internal static class PostgreSqlCompaction
         WHERE Status <> 6 AND IAmAliveTime > now() - interval '70 s'
         """;
 
-    /// <summary>Compacts the database in one transaction, unless it is compact.</summary>
-    /// <exception cref="StorageException">A silo may still write the old tables.</exception>
+    /// <summary>Runs the scripts that the database lacks.</summary>
+    /// <exception cref="StorageException">A silo may still use the old layout.</exception>
     public static async Task Apply(DbDataSource source, Action<string>? onWait, CancellationToken cancellation)
     {
-        // In this order, because another silo can compact an empty database and store the first block meanwhile.
-        if (await Query(source, IsEmpty, cancellation) is false && await Query(source, IsCompact, cancellation) is false
-            && await Query(source, FindMembers, cancellation) is string members)
+        // In this order, because another new silo can run the scripts and join meanwhile.
+        if (await Query(source, FindMembers, cancellation) is string members && await Query(source, IsEmpty, cancellation) is false
+            && await Query(source, IsCurrent, cancellation) is false)
             throw new StorageException(
-                $"stop all silos once, so that the database can be compacted: the cluster has {members}. A killed silo counts for 70 s");
+                $"stop all silos once, so that the database can be migrated: the cluster has {members}. A killed silo counts for 70 s");
         await new SchemaMigration(SqlDialect.PostgreSql, "compact") { OnWait = onWait }.Apply(source, cancellation);
     }
 

@@ -2,7 +2,6 @@ using System.Data.Common;
 using System.Net;
 using System.Net.NetworkInformation;
 using BloomCoin.Node.Configuration;
-using Orleans.Runtime.MembershipService.SiloMetadata;
 
 namespace BloomCoin.Node.Hosting;
 
@@ -22,8 +21,6 @@ internal static class RunningSilos
 
     /// <summary>How long a running silo may write nothing. After failed writes, Orleans pauses for up to two minutes.</summary>
     private static readonly TimeSpan LongestSilence = TimeSpan.FromSeconds(130);
-
-    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>Returns the number of other silos that are listed as alive.</summary>
     /// <exception cref="StartupException">A running silo and this one cannot belong together.</exception>
@@ -93,23 +90,6 @@ internal static class RunningSilos
             }
 
             return true;
-        }
-    }
-
-    /// <summary>Stops a node that has joined a silo without shared settings. The membership table has no versions to check earlier.</summary>
-    /// <exception cref="StartupException">Such a silo runs.</exception>
-    public static async Task RequireSupportedVersions(IHost node, TimeProvider time)
-    {
-        var silos = node.Services.GetRequiredService<ISiloStatusOracle>();
-        var (metadata, start) = (node.Services.GetRequiredService<ISiloMetadataCache>(), time.GetTimestamp());
-        foreach (var silo in silos.GetApproximateSiloStatuses(onlyActive: true).Keys.Except([silos.SiloAddress]))
-        {
-            while (metadata.GetSiloMetadata(silo).Metadata.Count == 0 && time.GetElapsedTime(start) < AnswerTimeout)
-                await Task.Delay(Period, time);
-            var published = metadata.GetSiloMetadata(silo).Metadata;
-            if (published.Count == 0 || published.ContainsKey(SharedSettings.ServiceIdKey)) continue;
-            await node.StopAsync();
-            throw new StartupException($"the silo at {silo.Endpoint} is too old to run beside this one: stop all old silos first");
         }
     }
 

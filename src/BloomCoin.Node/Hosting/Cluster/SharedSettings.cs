@@ -9,9 +9,6 @@ namespace BloomCoin.Node.Hosting;
 /// <summary>The settings in which silos may differ only during a rollout, because the node would change whenever a grain moves.</summary>
 internal static class SharedSettings
 {
-    /// <summary>A silo that does not publish this setting is too old to share a cluster.</summary>
-    public const string ServiceIdKey = "Bloom:Cluster:ServiceId";
-
     /// <summary>Returns the keys that matter for this silo's roles, with values that everybody may read.</summary>
     public static Dictionary<string, string> In(IConfiguration configuration, ChainParameters network, Hash256? nodeKey)
     {
@@ -19,7 +16,7 @@ internal static class SharedSettings
         var cluster = configuration.Bind<ClusterOptions>(ClusterOptions.Section);
         var shared = new Dictionary<string, string>(StringComparer.Ordinal)
         {
-            [ServiceIdKey] = cluster.ServiceId,
+            ["Bloom:Cluster:ServiceId"] = cluster.ServiceId,
             ["Bloom:Cluster:ClientRights"] = $"{cluster.ClientRights}",
         };
 

@@ -13,11 +13,8 @@ public abstract partial class ChainStoreRules
         DELETE FROM entry; UPDATE tip SET indexed = NULL
         """;
 
-    /// <summary>Whether a reference has a row in the table of owners, where running silos of the last release read it.</summary>
-    protected virtual bool ListsReferences => false;
-
     [Fact]
-    public async Task Marks_get_no_owner_and_no_data_gets_a_history_or_a_balance()
+    public async Task Marks_and_references_get_no_owner_no_history_and_no_balance()
     {
         var (chain, payer) = (TestChain.New(1), new Hash256(Enumerable.Repeat((byte)7, Hash256.Length).ToArray()));
         chain.Add(TestChain.Pay(chain[^1], payer));
@@ -32,9 +29,8 @@ public abstract partial class ChainStoreRules
 
         await Fill(chain);
 
-        Assert.Equal((ListsReferences ? 22 : 2, 41), (await CountRows("owner"), await CountRows("entry")));   // with the payer and nobody
-        Assert.Equal(ListsReferences ? 20 : 0, await CountRows("output c JOIN owner w ON w.id = c.owner_id AND w.address = c.data"));
-        foreach (var address in marks.Select(mark => mark.Address).Append(DataOutputs.Nobody).Append(chain[1].Transactions[0].Id))
+        Assert.Equal((2, 41), (await CountRows("owner"), await CountRows("entry")));   // the payer and nobody
+        foreach (var address in marks.Select(mark => mark.Address).Append(DataOutputs.Nobody))
         {
             Assert.Equal(new AddressBalance(TestChain.Tip(chain[^1]), 0, 0, 0), await Coins.ReadBalance(address));
             Assert.Empty((await Coins.ReadHistory(address, null, 9)).Transactions);
@@ -49,9 +45,9 @@ public abstract partial class ChainStoreRules
     {
         var (chain, owner) = (TestChain.New(1), new Hash256(Enumerable.Repeat((byte)7, Hash256.Length).ToArray()));
         chain.Add(TestChain.Pay(chain[^1], default));
-        var maker = Transaction.Create([new(new(chain[1].Transactions[0].Id, 0), default)], [new(0, owner), new(100, default)]);
+        var maker = Transaction.Create([new(new(chain[1].Transactions[0].Id, 0), default)], [new(100, default), new(0, owner)]);
         var spender = Transaction.Create(
-            [new(new(maker.Id, 0), default), new(new(maker.Id, 1), default)], [new Mark(5, 6).ToOutput(), new(100, DataOutputs.Nobody)]);
+            [new(new(maker.Id, 1), default), new(new(maker.Id, 0), default)], [new Mark(5, 6).ToOutput(), new(100, DataOutputs.Nobody)]);
         chain.Add(TestChain.Pay(chain[^1], default, maker));
         chain.Add(TestChain.Pay(chain[^1], default, spender));
         await Fill(isOneAppend ? chain : chain[..3]);
