@@ -140,7 +140,9 @@ public sealed partial class BloomWallet : IDisposable
         return await new OrderClaims(Payer.Claims, Marks.Normalise(id), journaled, NewRounds(TimeSpan.MaxValue), cancellation).Find(_node);
     }
 
-    /// <summary>Cancels what an id has not paid yet, unless the payment is faster, and returns the final result. This costs a fee.</summary>
+    /// <summary>
+    /// Cancels what an id has not paid yet, unless the payment is faster, and returns the final result. This costs a fee.
+    /// </summary>
     /// <remarks>
     /// After any exception or a crash, call it again. A cancelled id is never paid, so a corrected order needs a new id. To replace a
     /// payment that waits in a mempool, the cancellation pays a little more than twice that payment's fee.

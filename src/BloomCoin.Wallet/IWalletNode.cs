@@ -40,7 +40,8 @@ internal interface IWalletNode
     IAsyncEnumerable<PaymentEventFacts> Follow(Hash256 address, string? after, CancellationToken cancellation);
 
     /// <summary>
-    /// Returns a transaction's block as soon as it is final, or null after <paramref name="longest"/>. A node that cannot wait returns at once.
+    /// Returns a transaction's block as soon as it is final, or null after <paramref name="longest"/>.
+    /// A node that cannot wait returns at once.
     /// </summary>
     Task<BlockPlaceFacts?> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation);
 

@@ -34,7 +34,8 @@ internal abstract class NodeStub : IWalletNode
 
     public virtual Task<KnownTransaction?> Find(Hash256 txid, CancellationToken cancellation) => throw new NotSupportedException();
 
-    public virtual Task<Hash256?> FindFirstPayment(Hash256 payer, Hash256 payee, int fromHeight, int toHeight, CancellationToken cancellation) =>
+    public virtual Task<Hash256?> FindFirstPayment(
+        Hash256 payer, Hash256 payee, int fromHeight, int toHeight, CancellationToken cancellation) =>
         throw new NotSupportedException();
 
     public virtual Task<BlockPlaceFacts?> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation) =>

@@ -11,7 +11,9 @@ internal static class OldRecords
     public static Transaction Record(OutPoint coin, int number, Hash256 earlier) =>
         Marked(coin, $"bloom: predecessor {number}", new WalletOrder(new Payee(earlier, 1)));
 
-    /// <summary>Returns the first part of an order, or without an order a cancellation. Other outputs can replace those of the order.</summary>
+    /// <summary>
+    /// Returns the first part of an order, or without an order a cancellation. Other outputs can replace those of the order.
+    /// </summary>
     public static Transaction Marked(OutPoint coin, string id, WalletOrder? order, params TransactionOutput[] outputs) =>
         Marked(coin, id, 0, order, outputs);
 

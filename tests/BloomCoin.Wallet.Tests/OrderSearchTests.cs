@@ -128,8 +128,8 @@ public sealed class OrderSearchTests
             var (paid, hasEnded) = (PaidUnder(id), status.State is not (OrderState.Open or OrderState.Unknown));
             Assert.Equal(hasEnded ? paid : paid.Take(status.Paid.Count), status.Paid.Select(payee => (int)payee.Amount));
             var all = OrderOf(id, 0).Payees.Count;
-            if (hasEnded)
-                Assert.Equal(paid.Count == 0 ? OrderState.Cancelled : paid.Count == all ? OrderState.Paid : OrderState.PartlyPaid, status.State);
+            var state = paid.Count == 0 ? OrderState.Cancelled : paid.Count == all ? OrderState.Paid : OrderState.PartlyPaid;
+            if (hasEnded) Assert.Equal(state, status.State);
         }
     }
 
@@ -222,7 +222,8 @@ public sealed class OrderSearchTests
             Call(view => view.All.Select(one => one.Transaction).FirstOrDefault(one => one.Id == txid));
 
         public override Task<KnownTransaction?> Find(Hash256 txid, CancellationToken cancellation) => Call(view =>
-            view.All.Where(one => one.Transaction.Id == txid).Select(one => new KnownTransaction(view.PlaceOf(one.Height))).FirstOrDefault());
+            view.All.Where(one => one.Transaction.Id == txid)
+                .Select(one => new KnownTransaction(view.PlaceOf(one.Height))).FirstOrDefault());
 
         public override Task<Hash256?> FindFirstPayment(
             Hash256 payer, Hash256 payee, int fromHeight, int toHeight, CancellationToken cancellation) =>
@@ -235,15 +236,19 @@ public sealed class OrderSearchTests
                 view.All.Where(one => coins.Find(one.Transaction.Inputs[0].Spends).Coin.Address == payer)
                     .Select(one => (one.Transaction, view.PlaceOf(one.Height))),
                 names,
-                one => (ulong)(one.Inputs.Sum(input => (long)coins.Find(input.Spends).Coin.Amount) - one.Outputs.Sum(to => (long)to.Amount)));
+                one => (ulong)(one.Inputs.Sum(input => (long)coins.Find(input.Spends).Coin.Amount)
+                    - one.Outputs.Sum(to => (long)to.Amount)));
         }
 
-        /// <summary>Returns the transactions by which the key has succeeded one that has paid the first id. A thief then uses that one.</summary>
+        /// <summary>
+        /// Returns the transactions by which the key has succeeded one that has paid the first id. A thief then uses that one.
+        /// </summary>
         private List<Transaction> Succeed()
         {
             var old = TestBlocks.Alice;
             var funding = Transaction.Create(
-                [new(TestBlocks.Somewhere(2), default)], [new(100_000, Key.Address), .. Enumerable.Repeat(new TransactionOutput(100_000, old), 4)]);
+                [new(TestBlocks.Somewhere(2), default)],
+                [new(100_000, Key.Address), .. Enumerable.Repeat(new TransactionOutput(100_000, old), 4)]);
             _signed.Add(OldRecords.Marked(new(funding.Id, 3), "1", OrderOf(1, 0), new TransactionOutput(1, old)));
             _signed.Add(OldRecords.Marked(new(funding.Id, 4), "2", order: null, new TransactionOutput(1, old)));
             return

@@ -15,7 +15,7 @@ public sealed class PythonNamesTests
         import ast, hashlib, json, re, sys, unicodedata
         sample = open(sys.argv[1], encoding="utf-8").read()
         for part in ast.parse(sample).body:
-            if (text := ast.unparse(part)).startswith(("def normalise", "def name_of", "nfc, nfd", "(nfc, nfd", "blanks", "joined")): exec(text)
+            if (text := ast.unparse(part)).startswith(("def normalise", "def name_of", "nfc", "(nfc", "blanks", "joined")): exec(text)
         print(sum(print(ascii(id), file=sys.stderr) is None for id, name in json.load(sys.stdin) if name_of(normalise(id)) != name))
         """;
 

@@ -71,7 +71,8 @@ public sealed class WholeOrderTests : IDisposable
 
         Assert.Equal(Searches.Amounts(800), _chain.PaidTo(TestBlocks.Bob).Order());
         var corrected = new WalletOrder([new Payee(TestBlocks.Bob, 801), .. Wages.Payees.Skip(1)]);
-        Assert.Contains("no such row", (await Assert.ThrowsAsync<PaymentException>(() => Rest.Find(_wallet, "x", corrected, default))).Message);
+        var refusal = await Assert.ThrowsAsync<PaymentException>(() => Rest.Find(_wallet, "x", corrected, default));
+        Assert.Contains("no such row", refusal.Message, StringComparison.Ordinal);
     }
 
     [Theory, InlineData(1), InlineData(800)]   // the key's only coin is in the pending payment

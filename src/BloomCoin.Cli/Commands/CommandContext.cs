@@ -133,7 +133,9 @@ public static class ExitCode
     /// <summary>A payment that can be repeated is not final yet, or an approved change not adopted. The same command continues to wait.</summary>
     public const int NotFinal = 4;
 
-    /// <summary>Nothing was paid, because the same payment without an id was made before. Only the caller knows whether a new one is meant.</summary>
+    /// <summary>
+    /// Nothing was paid, because the same payment without an id was made before. Only the caller knows whether a new one is meant.
+    /// </summary>
     public const int MadeBefore = 5;
 
     /// <summary>128 + SIGINT, the convention for a program that was stopped with Ctrl+C.</summary>

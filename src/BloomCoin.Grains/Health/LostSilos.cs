@@ -71,7 +71,9 @@ public sealed class LostSilos(IClusterMembershipService membership, Func<SiloAdd
             Record(snapshot.Version.Value, snapshot.Members.Values);
     }
 
-    /// <summary>A new silo takes the place of the absent one of its name, or else of a lost one of its role: a pod has a new name.</summary>
+    /// <summary>
+    /// A new silo takes the place of the absent one of its name, or else of a lost one of its role: a pod has a new name.
+    /// </summary>
     private void Update()
     {
         foreach (var (address, silo) in _active ?? [])

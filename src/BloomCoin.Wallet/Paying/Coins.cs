@@ -21,7 +21,9 @@ internal sealed class Coins(Claims claims, TimeProvider time) : IDisposable
     /// <summary>The names of the calls that wait for their turn or have it, oldest first.</summary>
     private readonly LinkedList<UInt128> _waiting = [];
 
-    /// <summary>The answer to the last request, the value of <see cref="_submitted"/> before it, and whether all nodes were asked.</summary>
+    /// <summary>
+    /// The answer to the last request, the value of <see cref="_submitted"/> before it, and whether all nodes were asked.
+    /// </summary>
     private (CoinList? List, NodeException? Failure, long Submitted, bool IsOfAll) _last;
 
     /// <summary>The greatest height that a node has shown. It expires, because a network can be restored from a backup.</summary>
@@ -122,7 +124,9 @@ internal sealed class Coins(Claims claims, TimeProvider time) : IDisposable
         return Interlocked.Read(ref _submitted);
     }
 
-    /// <summary>Returns the list with the most blocks. Among those, it prefers a node that lacks the claim, and so needs a transaction.</summary>
+    /// <summary>
+    /// Returns the list with the most blocks. Among those, it prefers a node that lacks the claim, and so needs a transaction.
+    /// </summary>
     private async Task<CoinList> Read(UInt128 name, Rounds rounds, CancellationToken cancellation)
     {
         _last = default;
@@ -133,7 +137,8 @@ internal sealed class Coins(Claims claims, TimeProvider time) : IDisposable
         try
         {
             var lists = await rounds.AskEach(ReadOnce, list => list.Claims[name]?.IsFinal == true);
-            var best = lists.Select(list => list.Value).MaxBy(list => (list.Facts.Height, list.Claims[name] is null, list.Facts.Available))!;
+            var best = lists.Select(list => list.Value)
+                .MaxBy(list => (list.Facts.Height, list.Claims[name] is null, list.Facts.Available))!;
             lock (_lock)
             {
                 foreach (var (coin, _) in _taken.Where(taken => time.GetElapsedTime(taken.Value.Since) > LongestLag)) _taken.Remove(coin);

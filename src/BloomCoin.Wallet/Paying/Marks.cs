@@ -48,7 +48,9 @@ internal static partial class Marks
     public static string? IdOfRefund(WalletOrder order) =>
         order.Payees is [{ Reference: { } reference }] && RefundReference().IsMatch(reference) ? reference : null;
 
-    /// <summary>Returns the id of a refund, or else one from the payees in any sequence. That one cannot tell a repeat from a new order.</summary>
+    /// <summary>
+    /// Returns the id of a refund, or else one from the payees in any sequence. That one cannot tell a repeat from a new order.
+    /// </summary>
     public static string DeriveId(WalletOrder order) =>
         IdOfRefund(order) ?? $"order-{Convert.ToHexStringLower(HashOf(Sort(order.Payees), order.PaysAll), 0, Mark.HalfLength)}";
 

@@ -12,13 +12,17 @@ namespace BloomCoin.Wallet.Paying;
 /// <param name="cancellation">Ends the wait.</param>
 internal sealed class OrderClaims(Claims claims, string id, JournaledOrder? journaled, Rounds rounds, CancellationToken cancellation)
 {
-    /// <summary>The claim of each part with its transaction, as many as the first one's digest says. Empty before the first answer.</summary>
+    /// <summary>
+    /// The claim of each part with its transaction, as many as the first one's digest says. Empty before the first answer.
+    /// </summary>
     private readonly List<Claim?> _parts = [];
 
     /// <summary>The claim of a part; null if it has none.</summary>
     public Claim? this[int number] => _parts.ElementAtOrDefault(number);
 
-    /// <summary>The numbers of the parts that can still be paid. A part without a claim cannot, if the one before it is never paid.</summary>
+    /// <summary>
+    /// The numbers of the parts that can still be paid. A part without a claim cannot, if the one before it is never paid.
+    /// </summary>
     public IEnumerable<int> Undecided
     {
         get
@@ -106,7 +110,9 @@ internal sealed class OrderClaims(Claims claims, string id, JournaledOrder? jour
         return Outcome.Advanced;
     }
 
-    /// <summary>Takes note of a claim that has replaced a pending one. The pending later parts have left the mempool with that one.</summary>
+    /// <summary>
+    /// Takes note of a claim that has replaced a pending one. The pending later parts have left the mempool with that one.
+    /// </summary>
     public Task Replace(int number, Claim claim)
     {
         for (var later = number + 1; later < _parts.Count; later++)

@@ -3,7 +3,9 @@ using BloomCoin.Chain;
 
 namespace BloomCoin.Wallet.Paying;
 
-/// <summary>Reads the records of succession on the chain, by which the claims of earlier keys count for a payer (spec/payments 4).</summary>
+/// <summary>
+/// Reads the records of succession on the chain, by which the claims of earlier keys count for a payer (spec/payments 4).
+/// </summary>
 /// <remarks>
 /// No wallet writes such a record. Each look-up also asks for the payer's next record, so a node that shows the coins of an earlier key
 /// shows its record too. Thread-safe.
@@ -19,7 +21,9 @@ internal sealed class Predecessors(IWalletNode node, Hash256 payer)
     /// <summary>The payer's final records. The array is replaced, never changed.</summary>
     private volatile Claim[] _records = [];
 
-    /// <summary>Makes a request about the payer's claims. Returns its answer, and the claim of each name among all keys that count.</summary>
+    /// <summary>
+    /// Makes a request about the payer's claims. Returns its answer, and the claim of each name among all keys that count.
+    /// </summary>
     public async Task<(T Answer, Claim?[] Claims)> LookUp<T>(
         UInt128[] names, Func<UInt128[], Task<T>> ask, Func<T, IReadOnlyList<ClaimFacts>?> claimsOf, Rounds rounds,
         CancellationToken cancellation)

@@ -18,7 +18,9 @@ internal sealed record Rest(IReadOnlyList<Payee> Unpaid, IReadOnlyList<Payee> St
         bool TryMatch(Payee payee) => left.GetValueOrDefault(KeyOf(payee)) > 0 && left[KeyOf(payee)]-- > 0;
     }
 
-    /// <summary>Returns the order for the payees whom an id that has ended has not paid, and its id. The order is null if all are paid.</summary>
+    /// <summary>
+    /// Returns the order for the payees whom an id that has ended has not paid, and its id. The order is null if all are paid.
+    /// </summary>
     /// <remarks>The payees are sorted, so that a table in any sequence gives the same order. A rest can have a rest of its own.</remarks>
     /// <exception cref="PaymentException">The id has not ended, has paid nobody, or has paid somebody who is not in the order.</exception>
     public static async Task<(string Id, WalletOrder? Order)> Find(

@@ -100,7 +100,9 @@ internal sealed class Rounds(IWalletNode node, TimeProvider time, Random random,
         return isAnswered ? answer : throw new NodeException(_note!);
     }
 
-    /// <summary>Makes a request several times in a row, so that a balancer gives it to several nodes. Returns at least one answer.</summary>
+    /// <summary>
+    /// Makes a request several times in a row, so that a balancer gives it to several nodes. Returns at least one answer.
+    /// </summary>
     /// <remarks>
     /// The first answer of a current node is enough, unless the round <see cref="AsksAll"/>. An answer that says it is behind counts only
     /// if no current node answers.

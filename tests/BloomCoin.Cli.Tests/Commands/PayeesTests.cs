@@ -75,7 +75,8 @@ public sealed class PayeesTests : IDisposable
         Assert.Equal((1, 1), (await Pay("--yes"), Payments));
         Assert.Matches($"other payees, amounts or sequence.*: 2 payees are paid; .*{advice}", _app.Error);
         Assert.Equal(codeOfRest, await Pay("--yes", "--rest"));
-        Assert.Equal(added is null ? [] : [7 * Bloom], _node.Waiting.SelectMany(sent => sent.Outputs.SkipLast(1).Skip(1), (_, paid) => paid.Amount));
+        var paid = _node.Waiting.SelectMany(sent => sent.Outputs.SkipLast(1).Skip(1), (_, output) => output.Amount);
+        Assert.Equal(added is null ? [] : [7 * Bloom], paid);
     }
 
     [Fact]
@@ -84,6 +85,8 @@ public sealed class PayeesTests : IDisposable
         _node.Own(_key.Address, 50 * Bloom);
         Assert.Equal((2, 0), (await PayUnnamed("--yes"), Payments));
         Assert.Contains("a table needs a name", _app.Error, StringComparison.Ordinal);
+        Assert.Equal((1, 0), (await Pay("--yes", "--rest"), Payments));
+        Assert.EndsWith("repeat the command without --rest", _app.Error.TrimEnd(), StringComparison.Ordinal);
 
         var derived = Marks.DeriveId(new(new Payee(TestBlocks.Bob, 150_000_000, "INV-42"), new Payee(TestBlocks.Bob, 250_000_000)));
         Assert.Equal(Sent, await PayUnnamed("--yes", "--id", derived));

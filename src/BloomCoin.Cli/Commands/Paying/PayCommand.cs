@@ -192,9 +192,9 @@ public sealed class PayCommand
             if (parsed.GetResult(_address)?.Tokens is [{ Value: var payee }] && KeyAddressCommand.IsFile(payee)
                 && order is { PaysAll: true, Payees: [var heir] } && heir.Address != key.Address && !parsed.GetValue(_dryRun))
             {
-                return context.End(ExitCode.Unusable,
-                    $"nothing was sent, because this can mean two things. To replace the key and keep its address and ids: bloom rekey {path} "
-                    + $"{payee}. To pay everything to another address, which does not get the ids: name {heir.Address} in place of {payee}");
+                return context.End(ExitCode.Unusable, "nothing was sent, because this can mean two things. "
+                    + $"To replace the key and keep its address and ids: bloom rekey {path} {payee}. "
+                    + $"To pay everything to another address, which does not get the ids: name {heir.Address} in place of {payee}");
             }
 
             var session = (NodeApi api) => new PaySession(context, api, key, ReadOptions(parsed));

@@ -139,14 +139,15 @@ internal sealed record PaySession(CommandContext Context, NodeApi Node, PrivateK
     {
         var lookUp = $"{Command("order", id)} shows who is paid, and a new --id pays whatever you still owe";
         if (status is null) return lookUp;
-        var rest = Rest.Of(order.Payees, status.Paid);
-        var payRest = $"repeat the command with {(Options.Id is null ? $"--id {Marks.DeriveId(order)} " : "")}--rest to pay only the others";
-        return status.State == OrderState.Open
-                ? $"to finish it, repeat it with the first table; or stop it with {Command("cancel", id)}, and then {payRest}"
-            : status.Paid.Count == 0 ? Options.PaysRest ? payRest : Options.HowToPayAgain
-            : order.PaysAll || rest.Strangers.Count > 0 ? lookUp
-            : rest.Unpaid.Count == 0 ? $"these are all payees of this command; {Options.HowToPayAgain}"
-            : payRest;
+        var (rest, named) = (Rest.Of(order.Payees, status.Paid), Options.Id is null ? $"--id {Marks.DeriveId(order)} " : "");
+        var payRest = $"repeat the command with {named}--rest to pay only the others";
+        var then = order.PaysAll || rest.Strangers.Count > 0 ? lookUp : payRest;
+        if (status.State == OrderState.Open)
+            return $"to finish it, repeat it with the first table; or stop it with {Command("cancel", id)}, and then {then}";
+        if (Options.PaysRest) return status.Paid.Count == 0 && id == Options.IdOf(order) ? "repeat the command without --rest" : then;
+        return status.Paid.Count == 0 ? Options.HowToPayAgain
+            : rest is { Unpaid: [], Strangers: [] } ? $"these are all payees of this command; {Options.HowToPayAgain}"
+            : then;
     }
 
     private string Command(string verb, string id) => $"bloom {verb} {Quote(Options.KeyFile)} {Quote(id)}";

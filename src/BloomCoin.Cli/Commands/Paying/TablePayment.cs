@@ -31,7 +31,7 @@ internal sealed class TablePayment(PaySession session, string path, ColumnChoice
         try
         {
             using var journal = _options.Count == 1 && Path.Exists(Journal) ? new TableJournal(path) : null;
-            using BloomWallet wallet = session.OpenWallet(_options.PaysRest ? null : journal), plain = session.OpenWallet(journal: null);
+            using BloomWallet wallet = session.OpenWallet(journal), plain = session.OpenWallet(journal: null);
             if (await FindUnfinished(plain, id, order, journal is not null, cancellation) is { } unfinished)
                 return _context.End(ExitCode.Unusable, $"nothing was sent, because {unfinished}");
             if (_options.PaysRest)
@@ -82,11 +82,14 @@ internal sealed class TablePayment(PaySession session, string path, ColumnChoice
         }
     }
 
-    /// <summary>Returns why a new id could pay rows again that a payment without a name has paid; null if there is no such payment.</summary>
+    /// <summary>
+    /// Returns why a new id could pay rows again that a payment without a name has paid; null if there is no such payment.
+    /// </summary>
     private async Task<string?> FindUnfinished(
         BloomWallet wallet, string id, WalletOrder order, bool hasJournal, CancellationToken cancellation)
     {
         const string Finish = "finish that payment by the same command without --id";
+        if (_options.PaysRest && hasJournal) return $"--rest cannot count the rows that {Journal} has paid: see bloom history";
         if (_options.Id is null || await wallet.FindState(id, cancellation) != OrderState.Unknown) return null;
         return hasJournal ? $"{Journal} is of an earlier payment of this table: {Finish}, and then delete that file"
             : await wallet.FindState(Marks.DeriveId(order), cancellation) == OrderState.Open ? $"this table was begun before: {Finish}"
@@ -105,11 +108,12 @@ internal sealed class TablePayment(PaySession session, string path, ColumnChoice
         return await new TablePayment(session with { Options = _options with { Id = name } }, path, columns).Run(cancellation);
     }
 
-    private int EndWithoutRest(string id, WalletOrder order) => _options.AsJson
-        ? _context.Report(
-            null, new PaidFacts("final", $"{session.Key.Address}", order.Payees.Count, Funds.Sum(order.Payees), null, []) { Id = id, Repeated = true },
-            PayingJson.Default.PaidFacts)
-        : _context.Show($"all payees in {path} are paid");
+    private int EndWithoutRest(string id, WalletOrder order)
+    {
+        if (!_options.AsJson) return _context.Show($"all payees in {path} are paid");
+        var facts = new PaidFacts("final", $"{session.Key.Address}", order.Payees.Count, Funds.Sum(order.Payees), Fee: null, []);
+        return _context.Report(null, facts with { Id = id, Repeated = true }, PayingJson.Default.PaidFacts);
+    }
 
     private string DescribeRepeat(Payout payout) =>
         PaySession.DescribeRepeat(payout) + (_options is { Id: not null, PaysRest: false } ? $"; {_options.HowToPayAgain}" : "");
