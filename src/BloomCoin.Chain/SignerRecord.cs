@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace BloomCoin.Chain;
 
 /// <summary>The outputs of amount 0 by which a marked transaction sets the signers of its payer (spec/chain 4.7).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class SignerRecord
 {
     /// <summary>The position of a record's first output: behind the mark and one output with an amount.</summary>

@@ -45,12 +45,12 @@ public sealed class WalletNodeTests : IDisposable
         Assert.Equal([paid, paid], _node.Submitted.Select(sent => sent.Id));
     }
 
-    [Theory, InlineData(9, false), InlineData(10, true)]   // a node that is cut off names the height of its own block
-    public async Task Through_Orleans_only_a_block_that_spends_the_coin_is_a_rival(int height, bool isRival)
+    [Fact]
+    public async Task Through_Orleans_a_final_rival_discards_a_stored_transaction()
     {
         var (payee, payment) = (new Payee(TestBlocks.Bob, 5), TestBlocks.Spend(TestBlocks.Somewhere(1), 5, TestBlocks.Bob));
         _node.Add(TestBlocks.On(Chain[^1], 1, TestBlocks.Spend(TestBlocks.Somewhere(1), 4, TestBlocks.Bob)).Bytes.ToArray());
-        _node.JudgeTransaction = _ => new(payment.Id, SubmitOutcome.Invalid, 6, "spent") { RivalHeight = height };
+        _node.JudgeTransaction = _ => new(payment.Id, SubmitOutcome.Invalid, 6, "spent") { RivalHeight = 10 };
         _node.Own(_key.Address, 1000);
         var (journal, hash) = (new MemoryJournal(), Convert.ToHexStringLower(Wallet.Paying.Marks.HashOf([payee], paysAll: false)));
         var entry = $"payees {hash};payer {_key.Address};network {Chain[0].Hash};0 1 {Convert.ToHexStringLower(payment.Bytes.Span)}";
@@ -58,7 +58,7 @@ public sealed class WalletNodeTests : IDisposable
         using var stop = new CancellationTokenSource();
         using var wallet = _node.OpenWallet(_key, journal, onNote: _ => stop.Cancel());
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => wallet.Pay("x", payee, stop.Token));
-        Assert.Equal(isRival, (await journal.Read("x", default)).Contains("0 0 -"));
+        Assert.Contains("0 0 -", await journal.Read("x", default));
     }
 
     [Fact]

@@ -13,9 +13,10 @@ public sealed class CollationTests(PostgreSqlServer server)
         WHERE c.relnamespace = 'public'::regnamespace AND collname <> 'C'
         """;
 
+    /// <summary>The keys that the conversion changes. The table of certificates is younger.</summary>
     private const string SelectKeys = """
         SELECT string_agg(table_name || '.' || column_name, ' ') FROM information_schema.columns
-        WHERE table_schema = 'public' AND collation_name = 'C'
+        WHERE table_schema = 'public' AND collation_name = 'C' AND table_name <> 'orleansmembershipcertificate'
         """;
 
     [Fact]
