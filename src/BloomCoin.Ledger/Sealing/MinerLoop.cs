@@ -218,7 +218,7 @@ internal sealed class MinerLoop(
             _refusedOn = block.Header.PrevHash;
             log.SealedBlockRefused(name, run.Template.Height, refusal.Rule, refusal.Reason);
         }
-        else if (report.Accepted > 0)   // otherwise, another block came first
+        else if (report.Accepted > 0)
         {
             if (report.Tip.Hash == block.Hash)
             {
@@ -228,6 +228,11 @@ internal sealed class MinerLoop(
 
             if (run.Template.HasFastBlocks) return;   // a line for each block would flood the log
             log.BlockSealed(name, run.Template.Height, block.Hash, run.Attempt, run.Oscillators.Round, block.Transactions.Count - 1);
+        }
+        else if (report.Tip.Hash == block.Header.PrevHash)
+        {
+            // The chain declines such a block for a while, for example as the twin of one from before a change of the clock.
+            await Task.Delay(SelectAgainAfter, time);
         }
     }
 
