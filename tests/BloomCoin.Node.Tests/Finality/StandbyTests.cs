@@ -103,7 +103,7 @@ public sealed partial class StandbyTests
         await network.AwaitReason(standby, "while another node is connected with the same key");
         using var answer = await Http.GetAsync(
             new Uri($"http://{network[standby].Ports.HttpEndpoint}/api/v1/blocks"), TestContext.Current.CancellationToken);
-        Assert.Contains("sealer waits", answer.Headers.GetValues("Bloom-Behind-Reason").Single(), StringComparison.Ordinal);
+        Assert.Contains("sealer may lack blocks, and waits", answer.Headers.GetValues("Bloom-Behind-Reason").Single(), StringComparison.Ordinal);
         await network.AwaitReason(standby, "a node that had started earlier");
         await site.VerifyPayments(site.Nodes);
     }
