@@ -6,7 +6,7 @@ using BloomCoin.Wallet;
 
 namespace BloomCoin.Benchmarks.Payments;
 
-/// <summary>Pays orders of one key over HTTP, 100 at a time and with a journal in a file, until each has its receipt.</summary>
+/// <summary>Pays orders of one key over HTTP, 100 at a time, until each has its receipt.</summary>
 internal static class OneKeyLoad
 {
     public const int AtOnce = 100;
@@ -26,15 +26,14 @@ internal static class OneKeyLoad
     {
         using var key = KeyFile.Read(keyFile).Key!;
         using var supplier = PrivateKey.Generate();
-        var (journal, watch) = ($"{keyFile}.{Guid.NewGuid():N}.journal", Stopwatch.StartNew());
-        var needsJournal = typeof(BloomWallet).GetMethod(nameof(BloomWallet.Cancel)) is null;   // a baseline that signs without marks
+        var watch = Stopwatch.StartNew();
         await Task.WhenAll(Enumerable.Range(0, programs).Select(Pay));
         return orders / watch.Elapsed.TotalSeconds;
 
         async Task Pay(int program)
         {
             using var api = new NodeApi(node, token, TimeProvider.System);
-            using var wallet = new BloomWallet(api, key, needsJournal ? new FileJournal(journal) : null);
+            using var wallet = new BloomWallet(api, key);
             var share = Enumerable.Range(0, orders).Where(number => number % programs == program);
             var options = new ParallelOptions { MaxDegreeOfParallelism = AtOnce / programs };
             await Parallel.ForEachAsync(share, options, async (number, cancellation) =>
