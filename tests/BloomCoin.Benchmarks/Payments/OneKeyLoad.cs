@@ -38,7 +38,7 @@ internal static class OneKeyLoad
             var options = new ParallelOptions { MaxDegreeOfParallelism = AtOnce / programs };
             await Parallel.ForEachAsync(share, options, async (number, cancellation) =>
             {
-                var payout = await wallet.Pay($"{number}", new Payee(supplier.Address, 1000), cancellation);
+                var payout = await wallet.Pay($"{supplier.Address} {number}", new Payee(supplier.Address, 1000), cancellation);
                 if (payout.Receipt is null) throw new InvalidOperationException(payout.Parts[0].WhyNoReceipt);
             });
         }
