@@ -14,6 +14,19 @@ public sealed class Hash256Tests
         Assert.Equal(hash.GetHashCode(), Hash256.Parse(hash.ToString()).GetHashCode());
     });
 
+    [Theory, InlineData(8, 16), InlineData(0, 4), InlineData(24, 28), InlineData(0, 16)]
+    public void Addresses_that_a_payer_has_made_alike_do_not_share_a_hash_code(int one, int other)
+    {
+        var codes = Enumerable.Range(0, 1000).Select(number =>
+        {
+            var bytes = new byte[Hash256.Length];
+            BitConverter.GetBytes(number).CopyTo(bytes, one);
+            BitConverter.GetBytes(number).CopyTo(bytes, other);
+            return new Hash256(bytes).GetHashCode();
+        });
+        Assert.InRange(codes.Distinct().Count(), 990, 1000);
+    }
+
     [Theory, InlineData(""), InlineData("00"), InlineData("zz63c5e07a79be7a693111e0680f12dc2da17d795b736acccea06c0db3788e49")]
     public void Any_other_text_is_not_a_hash(string text)
     {
