@@ -61,7 +61,6 @@ public sealed class ReleasedClientsTests
             """));
         await File.WriteAllTextAsync(network.PathOf("Program.cs"), """
             using BloomCoin.Client;
-            using BloomCoin.Client.Facts;
             using Microsoft.Extensions.DependencyInjection;
             using Microsoft.Extensions.Hosting;
 
@@ -72,8 +71,8 @@ public sealed class ReleasedClientsTests
             using var host = builder.Build();
             await host.StartAsync();
             var node = host.Services.GetRequiredService<IBloomClient>();
-            var (status, miner) = (await BloomCoin.Api.StatusFacts.Read(node), await node.Miners.GetState(0));
-            Console.WriteLine($"{status.Network} waits for {(int?)miner?.WaitsFor}");
+            var (chain, miner) = (await node.Chain.GetIdentity(), await node.Miners.GetState(0));
+            Console.WriteLine($"{chain.Network} waits for {(int?)miner?.WaitsFor}");
             """);
         string[] client = [$"--Bloom:Client:Gateways:0={node.Ports.ClientAddress}", "--Bloom:Client:ConnectTimeout=00:02:00"];
         await using var application = ChildProcess.StartCommand(

@@ -138,7 +138,7 @@ public abstract class ReleasedDataTests(PostgreSqlServer server, StorageProvider
     {
         await network.Create();
         var program = await ReleasedBuild.ProgramOf(network.Version);
-        string final, pending;
+        string final, pending = "";
         await using (var sealer = await NodeProcess.Start(network.Settings(store, seals: true) with { Program = program }))
         {
             if (network.IsFirst)
@@ -150,7 +150,12 @@ public abstract class ReleasedDataTests(PostgreSqlServer server, StorageProvider
         }
 
         await using var node = await NodeProcess.Start(network.Settings(store, seals: false) with { Program = program });
-        await using (var bloom = await network.Launch(node, network.Pay("pending"))) pending = TxidOf(await bloom.Line("txid "));
+        await using (await network.Launch(node, network.Pay("pending")))
+        {
+            await Eventually.Passes(async () =>
+                pending = (string)Assert.Single((await Get(node, "mempool"))["transactions"]!.AsArray())!["txid"]!);
+        }
+
         string[] routes =
         [
             "tip", "network", "blocks", "blocks/1", "mempool", $"transactions/{final}", $"transactions/{pending}",
