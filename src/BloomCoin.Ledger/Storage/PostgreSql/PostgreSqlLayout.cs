@@ -47,7 +47,7 @@ internal static class PostgreSqlLayout
     /// <summary>Outputs with the same key are in the order in which they were stored.</summary>
     private const string SelectOwned = $"""
         SELECT txid, c.id & 1048575, amount, height, is_coinbase FROM output c JOIN maker m ON m.id = c.id >> 20
-        WHERE {OwnedByNumber} AND spent_height IS NULL AND amount > 0
+        WHERE {OwnedByNumber} AND spent_height IS NULL AND data IS NULL AND amount > 0
         """;
 
     private const string WithBlock =
