@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text.Json.Serialization;
 using BloomCoin.Chain;
 
@@ -58,9 +57,6 @@ public sealed record TransactionsAccepted([property: Id(0)] byte[] Blob) : NodeE
 {
     /// <summary>The most transactions in one event.</summary>
     public const int MaxTransactions = 100;
-
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public static TransactionsAccepted Of(IReadOnlyCollection<Hash256> txids) => new(Hash256.Join([.. txids]));
 
     /// <summary>The number of transactions.</summary>
     public int Count => Blob.Length / Hash256.Length;

@@ -58,6 +58,8 @@ public sealed record PayerClaim(Hash256 Payer, UInt128 Name)
             ? new PayerClaim(first.Coin.Address, mark.Name)
             : null;
 
+    public override int GetHashCode() => HashCode.Combine(Payer, HashOf(Name));
+
     /// <remarks>Payers choose their names, and the hash code of a <see cref="UInt128"/> is equal for names that are easy to find.</remarks>
-    public override int GetHashCode() => HashCode.Combine(Payer, (uint)Name, (uint)(Name >> 32), (uint)(Name >> 64), (uint)(Name >> 96));
+    internal static int HashOf(UInt128 name) => HashCode.Combine((uint)name, (uint)(name >> 32), (uint)(name >> 64), (uint)(name >> 96));
 }

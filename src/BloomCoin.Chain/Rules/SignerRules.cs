@@ -40,12 +40,12 @@ internal static class SignerRules
     /// Returns the keys of the signatures that have a label. The bytes of a transaction determine all its other keys, so whoever remembers
     /// that signatures were valid must remember these keys too.
     /// </summary>
-    public static Hash256[] LabelledKeys(IEnumerable<InputSignature> toVerify)
+    public static Hash256[] LabelledKeys(List<InputSignature> toVerify, int start = 0)
     {
         List<Hash256>? keys = null;
-        foreach (var one in toVerify)
+        for (var i = start; i < toVerify.Count; i++)
         {
-            if (one.IsLabelled) (keys ??= []).Add(one.Address);
+            if (toVerify[i].IsLabelled) (keys ??= []).Add(toVerify[i].Address);
         }
 
         return keys is null ? [] : [.. keys];

@@ -9,14 +9,14 @@ internal sealed class PushFailures(ILogger<GatewayClient> log) : IIncomingGrainC
 {
     public Task Invoke(IIncomingGrainCallContext context) =>
         context is { Grain: IGatewayService, Request: IRequest request } && request.Options.HasFlag(InvokeMethodOptions.OneWay)
-            ? Watch(context)
+            ? Watch(context.Invoke, log)
             : context.Invoke();
 
-    private async Task Watch(IIncomingGrainCallContext context)
+    public static async Task Watch(Func<Task> push, ILogger log)
     {
         try
         {
-            await context.Invoke();
+            await push();
         }
         catch (Exception exception)
         {

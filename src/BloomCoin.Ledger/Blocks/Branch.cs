@@ -58,14 +58,14 @@ internal sealed class Branch(HeaderWindow window, SealerHistory sealers, ChainWo
         var outputs = _coins ??= await readCoins();
         return await cores.Run(headers.Blocks.Sum(block => (long)block.Bytes.Length), async () =>
         {
-            await outputs.Load(headers.Blocks.Select(block => block.Block));
-            await outputs.LoadClaims(headers.Blocks);
+            await outputs.Load(headers.Blocks.ConvertAll(block => block.Block));
             await outputs.LoadSigners(headers.Blocks, parameters.Rules);
             var coins = outputs.Above(headers.Blocks);
             for (var i = 0; i < headers.Blocks.Count; i++)
             {
                 var next = headers.Blocks[i];
-                if (signatures.Add(linked.Span[i], found => coins.Take(next.Block, next.Height, found, parameters.Rules)) is not { } failure) continue;
+                var failure = signatures.Add(linked.Span[i], found => coins.Take(next.Block, next.Height, found, parameters.Rules));
+                if (failure is null) continue;
                 violation = failure;
                 headers = Follow(linked.Span[..i], parameters, now, out _);
                 coins = outputs.Above(headers.Blocks);
@@ -73,7 +73,8 @@ internal sealed class Branch(HeaderWindow window, SealerHistory sealers, ChainWo
                 break;
             }
 
-            return new BranchRun(this, new Branch(headers.Window, headers.Sealers, headers.Work, coins), headers.Blocks, violation, signatures);
+            var trial = new Branch(headers.Window, headers.Sealers, headers.Work, coins);
+            return new BranchRun(this, trial, headers.Blocks, violation, signatures);
         });
     }
 

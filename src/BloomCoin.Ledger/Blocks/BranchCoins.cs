@@ -57,47 +57,33 @@ internal sealed class BranchCoins
         return _below;
     }
 
-    /// <summary>Reads, in one query, the outputs that the blocks spend and do not create themselves.</summary>
-    public async Task Load(IEnumerable<Block> blocks)
+    /// <summary>Reads the outputs that the blocks spend and do not create themselves, and which of their claims exist at the fork.</summary>
+    public async Task Load(IReadOnlyList<Block> blocks)
     {
         _loaded.Clear();
-        var made = new HashSet<Hash256>();
-        var wanted = new List<OutPoint>();
+        _claimed.Clear();
+        var count = blocks.Sum(block => block.Transactions.Count);
+        var (made, wanted, names) = (new HashSet<Hash256>(count), new List<OutPoint>(count), new List<UInt128>(count));
         foreach (var transaction in blocks.SelectMany(block => block.Transactions))
         {
-            if (!transaction.IsCoinbase) wanted.AddRange(transaction.Inputs.Select(input => input.Spends).Where(output => !made.Contains(output.TxId)));
+            foreach (var (output, _) in transaction.IsCoinbase ? [] : transaction.Inputs)
+            {
+                if (!made.Contains(output.TxId)) wanted.Add(output);
+            }
+
+            if (Mark.Of(transaction) is { } mark) names.Add(mark.Name);
             made.Add(transaction.Id);
         }
 
-        if (wanted.Count == 0) return;
-        var coins = await _store.ReadCoins(wanted);
+        if (wanted.Count + names.Count == 0) return;
+        var (coins, mayBeClaimed) = await _store.ReadInputs(wanted, names);
         _loaded.EnsureCapacity(wanted.Count);
         for (var i = 0; i < wanted.Count; i++)
         {
             if (coins[i] is { } coin) _loaded[wanted[i]] = AtFork(coin);
         }
-    }
 
-    /// <summary>Reads, in one query, which claims of the blocks exist at the fork. <see cref="Load"/> must have read the payers.</summary>
-    public async Task LoadClaims(IReadOnlyList<StoredBlock> blocks)
-    {
-        _claimed.Clear();
-        if (!blocks.Any(block => block.Transactions.Any(transaction => Mark.Of(transaction) is not null))) return;
-        var made = new Dictionary<Hash256, Transaction>();
-        var wanted = new List<PayerClaim>();
-        var find = Find;
-        foreach (var transaction in blocks.SelectMany(block => block.Transactions))
-        {
-            if (PayerClaim.Of(transaction, find) is { } claim) wanted.Add(claim);
-            made.TryAdd(transaction.Id, transaction);
-        }
-
-        var places = await _store.ReadClaims(wanted);
-        _claimed.UnionWith(wanted.Where((_, i) => places[i]?.Height <= _fork.Height));
-
-        CoinState Find(OutPoint output) => made.TryGetValue(output.TxId, out var maker) && output.Index < (uint)maker.Outputs.Count
-            ? CoinState.Unspent(default(Coin) with { Address = maker.Outputs[(int)output.Index].Address })
-            : _view.Find(output);
+        if (mayBeClaimed) await LoadClaims(blocks);
     }
 
     /// <summary>
@@ -121,6 +107,25 @@ internal sealed class BranchCoins
     {
         foreach (var transaction in block.Transactions) _view.Apply(transaction, height);
         if (rules.HasSigners(height)) _view.ApplySigners(block, height);
+    }
+
+    private async Task LoadClaims(IReadOnlyList<Block> blocks)
+    {
+        var made = new Dictionary<Hash256, Transaction>();
+        var wanted = new List<PayerClaim>();
+        var find = Find;
+        foreach (var transaction in blocks.SelectMany(block => block.Transactions))
+        {
+            if (PayerClaim.Of(transaction, find) is { } claim) wanted.Add(claim);
+            made.TryAdd(transaction.Id, transaction);
+        }
+
+        var places = await _store.ReadClaims(wanted);
+        _claimed.UnionWith(wanted.Where((_, i) => places[i]?.Height <= _fork.Height));
+
+        CoinState Find(OutPoint output) => made.TryGetValue(output.TxId, out var maker) && output.Index < (uint)maker.Outputs.Count
+            ? CoinState.Unspent(default(Coin) with { Address = maker.Outputs[(int)output.Index].Address })
+            : _view.Find(output);
     }
 
     private IEnumerable<Hash256> FindOwners(IReadOnlyList<StoredBlock> blocks)

@@ -114,9 +114,10 @@ internal sealed class CandidateBlock
         public RuleViolation? Add(CandidateBlock block, Func<List<InputSignature>, RuleViolation?> check)
         {
             var before = _signatures.Count;
+            _signatures.EnsureCapacity(before + (block.Block?.Transactions.Count ?? 0));
             var violation = check(_signatures);
             if (block.Refuted is { } refuted && _signatures.IndexOf(refuted, before) >= 0) violation ??= refuted.ToViolation();
-            var keys = SignerRules.LabelledKeys(_signatures.Skip(before));
+            var keys = SignerRules.LabelledKeys(_signatures, before);
             if (violation is not null || block._signedBy?.SequenceEqual(keys) == true)
                 _signatures.RemoveRange(before, _signatures.Count - before);
             if (violation is null) _blocks.Add((block, _signatures.Count, keys));
@@ -128,8 +129,7 @@ internal sealed class CandidateBlock
         /// </summary>
         public async Task<bool> Verify(VerifiedTransactions verified, Cores cores)
         {
-            var known = await cores.Run(_blocks.Sum(one => (long)one.Block.Bytes.Length), () => FindKnown(verified));
-            var open = _signatures.FindAll(one => !known.Contains(one.Transaction));
+            var open = await cores.Run(_blocks.Sum(one => (long)one.Block.Bytes.Length), () => FindUnknown(verified));
             var invalid = await cores.FindInvalid(open) is >= 0 and var index ? _signatures.IndexOf(open[index]) : -1;
             foreach (var (block, end, keys) in _blocks)
             {
@@ -147,11 +147,19 @@ internal sealed class CandidateBlock
             return true;
         }
 
-        private HashSet<Transaction> FindKnown(VerifiedTransactions verified)
+        /// <summary>Returns the signatures that the mempool has not verified. Those of one transaction follow each other.</summary>
+        private List<InputSignature> FindUnknown(VerifiedTransactions verified)
         {
-            var labelled = _signatures.Where(one => one.IsLabelled).ToLookup(one => one.Transaction);
-            var transactions = _signatures.Select(one => one.Transaction).Distinct();
-            return [.. transactions.Where(one => verified.Contains(one, SignerRules.LabelledKeys(labelled[one])))];
+            var (unknown, own) = (new List<InputSignature>(), new List<InputSignature>());
+            for (var i = 0; i < _signatures.Count; i++)
+            {
+                own.Add(_signatures[i]);
+                if (i + 1 < _signatures.Count && _signatures[i + 1].Transaction == own[0].Transaction) continue;
+                if (!verified.Contains(own[0].Transaction, SignerRules.LabelledKeys(own))) unknown.AddRange(own);
+                own.Clear();
+            }
+
+            return unknown;
         }
     }
 }

@@ -21,19 +21,27 @@ internal sealed class BatchCoins
 
     private BatchCoins(TransactionPool pool, int nextHeight) => (_pool, _nextHeight) = (pool, nextHeight);
 
-    /// <summary>Finds the outputs of a batch; reads those that are not in the pool in one query.</summary>
-    public static async Task<BatchCoins> Find(
-        IReadOnlyCollection<CandidateTransaction> batch, TransactionPool pool, ICoinStore store, int nextHeight)
+    /// <inheritdoc cref="StoredInputs.MayBeClaimed"/>
+    public bool MayBeClaimed { get; private set; }
+
+    /// <summary>Finds the outputs of a batch. Reads those that are not in the pool, and the names of its marks, in one query.</summary>
+    public static async Task<BatchCoins> Find(List<CandidateTransaction> batch, TransactionPool pool, ICoinStore store, int nextHeight)
     {
         var coins = new BatchCoins(pool, nextHeight);
-        var wanted = new HashSet<OutPoint>();
-        foreach (var transaction in batch.Select(candidate => candidate.Transaction!))
+        var (wanted, names) = (new HashSet<OutPoint>(batch.Count), new List<UInt128>(batch.Count));
+        coins._batch.EnsureCapacity(batch.Count);
+        foreach (var candidate in batch)
         {
+            var transaction = candidate.Transaction!;
             coins._batch.TryAdd(transaction.Id, transaction);
-            wanted.UnionWith(transaction.Inputs.Select(input => input.Spends).Where(output => !pool.Contains(output.TxId)));
+            if (Mark.Of(transaction) is { } mark) names.Add(mark.Name);
+            foreach (var (output, _) in transaction.Inputs)
+            {
+                if (!pool.Contains(output.TxId)) wanted.Add(output);
+            }
         }
 
-        if (wanted.Count > 0) await coins.Read([.. wanted], store);
+        if (wanted.Count + names.Count > 0) await coins.Read([.. wanted], names, store);
         return coins;
     }
 
@@ -62,6 +70,25 @@ internal sealed class BatchCoins
     public bool IsOnlyInBatch(OutPoint output) =>
         _batch.ContainsKey(output.TxId) && !_onChain.ContainsKey(output) && !_pool.Contains(output.TxId);
 
+    /// <summary>Returns whether a transaction spends an output that <see cref="IsOnlyInBatch"/>.</summary>
+    public bool NeedsBatch(Transaction transaction)
+    {
+        for (var i = 0; i < transaction.Inputs.Count; i++)
+        {
+            if (IsOnlyInBatch(transaction.Inputs[i].Spends)) return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>Returns the owner of each input of a transaction whose inputs exist.</summary>
+    public Hash256[] FindOwners(Transaction transaction)
+    {
+        var owners = new Hash256[transaction.Inputs.Count];
+        for (var i = 0; i < owners.Length; i++) owners[i] = Find(transaction.Inputs[i].Spends).Coin.Address;
+        return owners;
+    }
+
     /// <summary>Returns an input of a refused transaction that is spent on the chain; otherwise one that does not exist, or null.</summary>
     public OutPoint? FindUnusable(Transaction refused)
     {
@@ -76,10 +103,11 @@ internal sealed class BatchCoins
         return missing;
     }
 
-    private async Task Read(IReadOnlyList<OutPoint> outputs, ICoinStore store)
+    private async Task Read(OutPoint[] outputs, List<UInt128> names, ICoinStore store)
     {
-        var stored = await store.ReadCoins(outputs);
-        for (var i = 0; i < outputs.Count; i++)
+        (var stored, MayBeClaimed) = await store.ReadInputs(outputs, names);
+        _onChain.EnsureCapacity(outputs.Length);
+        for (var i = 0; i < outputs.Length; i++)
         {
             if (stored[i] is not { } coin) continue;
             _onChain[outputs[i]] = coin.SpentHeight is null ? CoinState.Unspent(coin.Coin) : CoinState.Spent(coin.Coin);

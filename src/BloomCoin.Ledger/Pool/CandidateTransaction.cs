@@ -40,7 +40,7 @@ internal sealed class CandidateTransaction
     public PayerClaim? Claim { get; set; }
 
     /// <summary>The signatures to verify.</summary>
-    public List<InputSignature> Signatures { get; } = [];
+    public List<InputSignature> Signatures { get; } = new(capacity: 1);
 
     /// <inheritdoc cref="SignerRules.LabelledKeys"/>
     public Hash256[] LabelledKeys => SignerRules.LabelledKeys(Signatures);

@@ -8,7 +8,7 @@ namespace BloomCoin.Ledger.Pool;
 /// transactions of peers are in a block before that, and are never written.
 /// </summary>
 /// <remarks>
-/// A client's transaction takes all deferred ones with it, so its parents are durable too. A crash loses only transactions that their first
+/// A client's transaction takes its deferred ancestors and all deletions with it. A crash loses only transactions that their first
 /// node has stored, and leaves rows of confirmed ones, which <see cref="Recovery"/> deletes. The mempool makes one call at a time.
 /// </remarks>
 /// <param name="store">The store.</param>
@@ -18,11 +18,17 @@ internal sealed class DeferredWrites(IMempoolStore store, bool isOn) : IMempoolS
     /// <summary>The most rows that wait to be added or deleted, so that they delay a client's write only briefly.</summary>
     public const int Limit = Mempool.DeletedAtOnce;
 
-    private readonly OrderedDictionary<Hash256, KeptTransaction> _added = [];
+    private static readonly MempoolChange NoChange = new([], [], []);
+
+    /// <summary>The rows that wait to be added, each with its place in the order of arrival.</summary>
+    private readonly Dictionary<Hash256, (KeptTransaction Row, long Arrival)> _added = [];
     private readonly HashSet<Hash256> _removed = [];
     private WriterEpoch? _writer;
+    private long _arrivals;
 
     public bool IsEmpty => Count == 0;
+
+    private List<KeptTransaction> All => [.. _added.Values.OrderBy(one => one.Arrival).Select(one => one.Row)];
 
     private int Count => _added.Count + _removed.Count;
 
@@ -37,15 +43,16 @@ internal sealed class DeferredWrites(IMempoolStore store, bool isOn) : IMempoolS
 
     public Task Change(WriterEpoch writer, MempoolChange change, CancellationToken cancellation = default)
     {
-        var mayWait = isOn && change.Returned.Count == 0 && !change.Added.Any(row => row.IsLocal)
-            && Count + change.Added.Count + change.Removed.Count <= Limit;
-        if (!mayWait) return IsEmpty ? store.Change(writer, change, cancellation) : Write(writer, change, cancellation);
+        if (!isOn) return store.Change(writer, change, cancellation);
+        if (change.Returned.Count > 0 || Count + change.Added.Count + change.Removed.Count > Limit)
+            return Write(writer, change, All, cancellation);
+        if (change.Added.Any(row => row.IsLocal)) return Write(writer, change, FindDeferred(change.Added.SelectMany(ParentsOf)), cancellation);
 
         _writer = writer;
         foreach (var row in change.Added)
         {
             _removed.Remove(row.Id);
-            _added.TryAdd(row.Id, row);
+            _added.TryAdd(row.Id, (row, _arrivals++));
         }
 
         foreach (var txid in change.Removed)
@@ -61,16 +68,40 @@ internal sealed class DeferredWrites(IMempoolStore store, bool isOn) : IMempoolS
     public async Task<int> Flush()
     {
         var count = Count;
-        if (count > 0) await Write(_writer!, new MempoolChange([], [], []), CancellationToken.None);
+        if (count > 0) await Write(_writer!, NoChange, All, CancellationToken.None);
         return count;
     }
 
-    private async Task Write(WriterEpoch writer, MempoolChange change, CancellationToken cancellation)
+    /// <summary>Makes some transactions durable, if their rows are deferred.</summary>
+    public Task Flush(IEnumerable<Hash256> txids) =>
+        FindDeferred(txids) is { Count: > 0 } rows ? Write(_writer!, NoChange, rows, CancellationToken.None) : Task.CompletedTask;
+
+    private static IEnumerable<Hash256> ParentsOf(KeptTransaction row) =>
+        Transaction.TryParse(row.Bytes, out var transaction, out _) ? transaction.Inputs.Select(input => input.Spends.TxId) : [];
+
+    /// <summary>Returns the deferred rows of some transactions and of their ancestors, in the order of their arrival.</summary>
+    private List<KeptTransaction> FindDeferred(IEnumerable<Hash256> txids)
     {
-        var added = _added.Values.UnionBy(change.Added, row => row.Id);
-        var removed = _removed.Except(change.Added.Select(row => row.Id)).Union(change.Removed);
-        await store.Change(writer, change with { Added = [.. added], Removed = [.. removed] }, cancellation);
-        _added.Clear();
+        if (_added.Count == 0) return [];
+        var (open, found) = (new Stack<Hash256>(txids), new SortedDictionary<long, KeptTransaction>());
+        while (open.TryPop(out var txid))
+        {
+            if (!_added.TryGetValue(txid, out var one) || !found.TryAdd(one.Arrival, one.Row)) continue;
+            foreach (var parent in ParentsOf(one.Row)) open.Push(parent);
+        }
+
+        return [.. found.Values];
+    }
+
+    /// <summary>Writes a change together with some deferred rows, and with all deferred deletions.</summary>
+    private async Task Write(WriterEpoch writer, MempoolChange change, List<KeptTransaction> deferred, CancellationToken cancellation)
+    {
+        var added = deferred.Count == 0 ? change.Added : [.. deferred.UnionBy(change.Added, row => row.Id)];
+        var removed = new HashSet<Hash256>(_removed);
+        removed.ExceptWith(change.Added.Select(row => row.Id));
+        removed.UnionWith(change.Removed);
+        await store.Change(writer, change with { Added = added, Removed = [.. removed] }, cancellation);
         _removed.Clear();
+        foreach (var txid in added.Select(row => row.Id).Concat(change.Removed)) _added.Remove(txid);
     }
 }

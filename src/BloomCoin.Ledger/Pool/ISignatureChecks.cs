@@ -18,7 +18,7 @@ internal interface ISignatureChecks
 internal sealed class LocalSignatureChecks : ISignatureChecks
 {
     /// <summary>For fewer transactions, waking other threads costs more than it saves.</summary>
-    private const int LeastShared = 16;
+    private const int LeastShared = 64;
 
     /// <summary>The most signatures that the caller's thread verifies itself: about a millisecond.</summary>
     private const int MostInPlace = 8;

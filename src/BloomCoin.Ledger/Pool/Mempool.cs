@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Ledger.Sealing;
@@ -308,7 +309,7 @@ internal sealed partial class Mempool : IDisposable
             {
                 evicted.AddRange(await _admission.Admit(_pool, batch, tip));
                 judged.AddRange(batch);
-                var parents = batch.Where(candidate => candidate.IsAccepted).Select(candidate => candidate.Transaction!.Id).ToHashSet();
+                var parents = batch.Where(candidate => candidate.IsAccepted).Select(candidate => candidate.Transaction!.Id);
                 batch = [.. _orphans.TakeChildrenOf(parents).Select(orphan => orphan.Reopen())];
             }
 
@@ -316,7 +317,9 @@ internal sealed partial class Mempool : IDisposable
                 candidate.Refuse(new PoolRefusal(SubmitOutcome.FeeTooLow, "the mempool is full, and other transactions of the batch have higher fee rates"));
             var accepted = judged.Where(one => one.IsAccepted).OrderBy(one => _pool.Find(one.Transaction!.Id)!.Arrival).ToList();
             await Save(accepted, evicted);
-            if (!isFromPeers) await _deferred.Flush();   // "already held" acknowledges a transaction that a peer has sent
+
+            // "Already held" acknowledges a transaction that a peer has sent.
+            if (!isFromPeers) await _deferred.Flush(judged.Where(IsHeld).Select(one => one.Transaction!.Id));
 
             foreach (var candidate in judged)
             {
@@ -355,13 +358,14 @@ internal sealed partial class Mempool : IDisposable
         var senders = calls is [var only]
             ? only.Senders
             : calls.SelectMany(call => call.Senders ?? []).DistinctBy(sender => sender.Key).ToDictionary();
-        var txids = accepted.ConvertAll(one => one.Transaction!.Id);
+        var txids = Hash256.Join(CollectionsMarshal.AsSpan(accepted.ConvertAll(one => one.Transaction!.Id)));
         var isPushable = _network.MinBlockTime is not null && accepted.Count is > 0 and <= TransactionPushes.MaxBatch
             && accepted.TrueForAll(one => one.Transaction!.Bytes.Length <= TransactionPushes.MaxLength);
         var pushable = isPushable ? TransactionBatch.Of(accepted.Select(one => one.Transaction!.Bytes)) : null;
-        foreach (var some in txids.Chunk(MaxInventory))
-            _host.Announce(new TransactionNews(Hash256.Join(some), source, Again: false) { Pushable = pushable, Senders = senders });
-        _host.Publish([.. txids.Chunk(TransactionsAccepted.MaxTransactions).Select(TransactionsAccepted.Of)]);
+        foreach (var some in txids.Chunk(MaxInventory * Hash256.Length))
+            _host.Announce(new TransactionNews(some, source, Again: false) { Pushable = pushable, Senders = senders });
+        var events = txids.Chunk(TransactionsAccepted.MaxTransactions * Hash256.Length).Select(some => new TransactionsAccepted(some));
+        _host.Publish([.. events]);
     }
 
     private static bool IsHeld(CandidateTransaction candidate) =>

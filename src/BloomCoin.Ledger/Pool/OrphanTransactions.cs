@@ -25,8 +25,10 @@ internal sealed class OrphanTransactions
     }
 
     /// <summary>Removes and returns the orphans that spend an output of one of the given transactions.</summary>
-    public List<CandidateTransaction> TakeChildrenOf(IReadOnlySet<Hash256> parents)
+    public List<CandidateTransaction> TakeChildrenOf(IEnumerable<Hash256> txids)
     {
+        if (_orphans.Count == 0) return [];
+        var parents = txids.ToHashSet();
         var children = _orphans.FindAll(one => one.Transaction!.Inputs.Any(input => parents.Contains(input.Spends.TxId)));
         _orphans.RemoveAll(children.Contains);
         return children;

@@ -127,6 +127,7 @@ internal sealed class PoolAdmission(
     {
         var find = coins.Find;
         foreach (var candidate in candidates.Where(one => one.IsOpen)) candidate.Claim = PayerClaim.Of(candidate.Transaction!, find);
+        if (!coins.MayBeClaimed) return;
         var marked = candidates.FindAll(one => one.Claim is not null);
         if (marked.Count == 0) return;
         var places = await store.ReadClaims(marked.ConvertAll(one => one.Claim!));
@@ -148,7 +149,7 @@ internal sealed class PoolAdmission(
     {
         if (network.Definition is null) return;
         var transaction = candidate.Transaction!;
-        foreach (var output in transaction.Inputs.Select(input => input.Spends))
+        foreach (var (output, _) in transaction.Inputs)
         {
             if (coins.Find(output).Coin.Amount > 0) continue;
             candidate.Refuse(
@@ -264,16 +265,12 @@ internal sealed class PoolAdmission(
         for (var added = -1; added != 0;)
         {
             open.RemoveAll(candidate => !candidate.IsOpen);
-            added = open.Count(candidate => !IsWaiting(candidate, coins) && TryAdd(candidate, pool, coins, evicted));
+            added = open.Count(candidate => !coins.NeedsBatch(candidate.Transaction!) && TryAdd(candidate, pool, coins, evicted));
         }
 
         foreach (var candidate in open.Where(one => one.IsOpen)) candidate.Refuse(MissingParent(candidate, coins));
         return evicted;
     }
-
-    /// <summary>Returns whether a parent of the candidate is in the batch and not in the pool.</summary>
-    private static bool IsWaiting(CandidateTransaction candidate, BatchCoins coins) =>
-        candidate.IsOpen && candidate.Transaction!.Inputs.Any(input => coins.IsOnlyInBatch(input.Spends));
 
     private bool TryAdd(CandidateTransaction candidate, TransactionPool pool, BatchCoins coins, List<PooledTransaction> evicted)
     {
@@ -291,8 +288,7 @@ internal sealed class PoolAdmission(
         {
             Claim = candidate.Claim,
             IsContested = candidate.IsContested,
-            Signers = VerifiedSigners.Of(
-                [.. candidate.Transaction!.Inputs.Select(input => coins.Find(input.Spends).Coin.Address)], candidate.LabelledKeys),
+            Signers = VerifiedSigners.Of(coins.FindOwners(candidate.Transaction!), candidate.LabelledKeys),
             ValidFrom = Math.Max(
                 coins.FindLowestHeight(candidate.Transaction!),
                 SignerRecord.IsIn(candidate.Transaction!) ? network.Definition?.SignersFrom ?? 0 : 0),

@@ -103,6 +103,7 @@ internal sealed class CoinChanges
     {
         var changes = new CoinChanges();
         changes._made.EnsureCapacity(blocks.Sum(block => block.Transactions.Sum(transaction => transaction.Outputs.Count)));
+        changes._spent.EnsureCapacity(blocks.Sum(block => block.Transactions.Count));
         foreach (var block in blocks) changes.Add(block.Transactions, block.Height);
         return changes;
     }
@@ -186,6 +187,7 @@ internal sealed class HistoryChanges(int start)
         var transactions = blocks.Sum(block => block.Transactions.Count);
         changes._transactions.EnsureCapacity(transactions);
         changes._makers.EnsureCapacity(transactions);
+        changes._spent.EnsureCapacity(transactions);
         foreach (var block in blocks) changes.Add(block.Transactions, block.Height);
         return changes;
     }
@@ -209,8 +211,8 @@ internal sealed class HistoryChanges(int start)
     /// <summary>Returns the rows in the order of the chain.</summary>
     public List<HistoryRow> Rows(HistoryBefore before)
     {
-        if (before.Spent.Count != _spent.Count) throw CoinChanges.NotUnspent();
-        var (rows, latest, supply) = (new List<HistoryRow>(_transactions.Count), new Dictionary<Hash256, HistoryRow>(), before.Supply);
+        var usual = 2 * _transactions.Count;   // a payer and a payee
+        var (rows, latest, supply) = (new List<HistoryRow>(usual), new Dictionary<Hash256, HistoryRow>(usual), before.Supply);
         foreach (var (place, transaction, isLast) in _transactions)
         {
             for (var i = 0; i < transaction.Outputs.Count; i++)
@@ -224,7 +226,7 @@ internal sealed class HistoryChanges(int start)
             // The inputs come last, so that no sum is negative in between.
             foreach (var input in transaction.CreatesCoins ? [] : transaction.Inputs)
             {
-                var owned = !_makers.TryGetValue(input.Spends.TxId, out var maker) ? before.Spent[input.Spends]
+                var owned = !_makers.TryGetValue(input.Spends.TxId, out var maker) ? before.FindSpent(input.Spends)
                     : IsOwned(maker, (int)input.Spends.Index) ? maker.Outputs[(int)input.Spends.Index]
                     : null;
                 if (owned is { } output) RowOf(output.Address).Send(output.Amount);
@@ -238,7 +240,7 @@ internal sealed class HistoryChanges(int start)
             {
                 var last = latest.GetValueOrDefault(address);
                 if (last?.Place == place) return last;
-                var balance = before.Supply is null ? null : last is null ? before.Balances.GetValueOrDefault(address) : last.Balance;
+                var balance = before.Supply is null ? null : last is null ? before.FindBalance(address) : last.Balance;
                 rows.Add(latest[address] = new HistoryRow(place, transaction.Id, address, balance));
                 return rows[^1];
             }
@@ -254,10 +256,9 @@ internal sealed class HistoryChanges(int start)
 
 /// <summary>What the store knows of the chain before the first block of a <see cref="HistoryChanges"/>.</summary>
 /// <param name="Supply">All unspent outputs; null if the history lacks balances there. The new rows then lack them too.</param>
-/// <param name="Spent">The outputs in <see cref="HistoryChanges.Spent"/>; null for those that are only data.</param>
-/// <param name="Balances">The unspent outputs of the payees and of the owners of <paramref name="Spent"/>. Addresses without a row have none.</param>
-internal sealed record HistoryBefore(
-    UnspentSum? Supply, IReadOnlyDictionary<OutPoint, TransactionOutput?> Spent, IReadOnlyDictionary<Hash256, UnspentSum> Balances);
+/// <param name="FindSpent">Returns one of <see cref="HistoryChanges.Spent"/>; null if it is only data. Throws if it is missing.</param>
+/// <param name="FindBalance">Returns the unspent outputs of a payee or a payer. An address without a row has none.</param>
+internal sealed record HistoryBefore(UnspentSum? Supply, Func<OutPoint, TransactionOutput?> FindSpent, Func<Hash256, UnspentSum> FindBalance);
 
 /// <summary>What a transaction does to an address.</summary>
 internal sealed class HistoryRow(TransactionPlace place, Hash256 txid, Hash256 address, UnspentSum? balance)

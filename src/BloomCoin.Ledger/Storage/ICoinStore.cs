@@ -16,6 +16,12 @@ public interface ICoinStore
     /// <summary>Reads outputs in the order given; null for an output that is not on the best chain.</summary>
     Task<IReadOnlyList<StoredCoin?>> ReadCoins(IReadOnlyList<OutPoint> outputs, CancellationToken cancellation = default);
 
+    /// <summary>
+    /// Reads outputs like <see cref="ReadCoins"/>. A store that can tell in the same query that no payer has claimed any of some names
+    /// spares its caller <see cref="ReadClaims"/>.
+    /// </summary>
+    Task<StoredInputs> ReadInputs(IReadOnlyList<OutPoint> outputs, IReadOnlyList<UInt128> names, CancellationToken cancellation = default);
+
     /// <summary>Finds a transaction of the best chain, without parsing the others in its block; null if there is none.</summary>
     Task<StoredTransaction?> FindTransaction(Hash256 txid, CancellationToken cancellation = default);
 
@@ -88,6 +94,11 @@ public interface ICoinStore
 /// An output of the best chain. <paramref name="SpentHeight"/> is the height of the block that spends it; null while it is unspent.
 /// </summary>
 public readonly record struct StoredCoin(Coin Coin, int? SpentHeight);
+
+/// <summary>The result of <see cref="ICoinStore.ReadInputs"/>.</summary>
+/// <param name="Coins">The outputs in the order given; null for an output that is not on the best chain.</param>
+/// <param name="MayBeClaimed">False if the best chain has no claim with any of the names.</param>
+public sealed record StoredInputs(IReadOnlyList<StoredCoin?> Coins, bool MayBeClaimed);
 
 /// <summary>A transaction of the best chain.</summary>
 /// <param name="Bytes">The encoded transaction; null for <see cref="StoredBlock.GenesisTransaction"/>, which is not stored.</param>

@@ -54,7 +54,7 @@ public sealed class AddressNewsTests
     {
         var (shop, payment) = (await Wait(Shop), PaidChain.Pay(1, (Shop, 500, null)));
         _chain.Node.Waiting.Add(payment);
-        _log.Publish(TransactionsAccepted.Of([payment.Id]));
+        _log.Publish(new TransactionsAccepted(payment.Id.ToArray()));
         await shop;
     }
 
@@ -240,7 +240,7 @@ public sealed class AddressNewsTests
     private void Accept(params Transaction[] transactions)
     {
         _chain.Node.Waiting.AddRange(transactions);
-        _log.Publish(TransactionsAccepted.Of([.. transactions.Select(transaction => transaction.Id)]));
+        _log.Publish(new TransactionsAccepted(Hash256.Join([.. transactions.Select(transaction => transaction.Id)])));
     }
 
     private async Task<Task> Wait(Hash256 address, bool isUnsettled = false) =>

@@ -162,7 +162,7 @@ public sealed class FollowingTests : IAsyncLifetime
 
         await _cluster.AwaitHeld([undone.Id, .. waiting.Select(payment => payment.Id)]);
         Assert.DoesNotContain("ReadTransactions", _cluster.StoreCalls.Skip(before));
-        Assert.Single(_cluster.StoreCalls.Skip(before), "ReadCoins");
+        Assert.Single(_cluster.StoreCalls.Skip(before), "ReadInputs");
     }
 
     [Theory, InlineData(false), InlineData(true)]   // the same miner has the same coinbase on both branches

@@ -48,7 +48,7 @@ public sealed class AppendAheadTests : IAsyncLifetime
     }
 
     /// <summary>How many batches with payments were judged, some more than once.</summary>
-    private int Judged => _scene.Calls.Calls.Count(call => call == nameof(ICoinStore.ReadCoins));
+    private int Judged => _scene.Calls.Calls.Count(call => call == nameof(ICoinStore.ReadInputs));
 
     /// <summary>Appends two batches with a payment each, and returns when the second was judged although the first is not written.</summary>
     private async Task<(PayingBranch Branch, Task<AppendReport> First, Task<AppendReport> Second)> AppendTwoWhileTheFirstIsHeld()

@@ -74,7 +74,8 @@ internal sealed partial class PostgreSqlChainStore
         }
 
         await StoreSession.ReadToEnd(reader, cancellation);
-        return new HistoryBefore(supply, spent, balances);
+        return new HistoryBefore(
+            supply, output => spent.TryGetValue(output, out var owned) ? owned : throw CoinChanges.NotUnspent(), balances.GetValueOrDefault);
     }
 
     private static void AddHistory(NpgsqlBatch batch, List<HistoryRow> rows)

@@ -196,8 +196,8 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source) : Cha
             Add(batch, CommitDurably);
             AddBlocks(batch, placed);
             Add(batch, InsertBest, ("heights", placed.ConvertAll(row => row.Block.Height)), ("ids", placed.ConvertAll(row => row.Id)));
-            AddCoins(batch, CoinChanges.Of(blocks), maySpendData: before!.Spent.Values.Contains(null));
-            if (index.RecordsAffected == 1) AddHistory(batch, changes.Rows(before));
+            AddCoins(batch, CoinChanges.Of(blocks), maySpendData: changes.Spent.Any(output => before!.FindSpent(output) is null));
+            if (index.RecordsAffected == 1) AddHistory(batch, changes.Rows(before!));
             if (ClaimRow.Of(blocks) is { Count: > 0 } claims) Add(batch, PostgreSqlLayout.InsertClaims, ColumnsOf(claims, last.Hash));
             Add(batch, "COMMIT");   // saves a round trip. PostgreSQL skips it after an error
             await RunWithCoins(batch, cancellation);

@@ -132,7 +132,11 @@ internal sealed partial class SqliteChainStore(
         Read(db => Task.FromResult(SqliteOutlines.Read(db, SelectAncestors, query => query.With(hash).With(count))), cancellation);
 
     public override Task<IReadOnlyList<StoredCoin?>> ReadCoins(IReadOnlyList<OutPoint> outputs, CancellationToken cancellation = default) =>
-        Read(db => Task.FromResult(SqliteQueries.ReadCoins(db, Recent, outputs)), cancellation);
+        Read(db => Task.FromResult(SqliteQueries.ReadInputs(db, Recent, outputs, []).Coins), cancellation);
+
+    public override Task<StoredInputs> ReadInputs(
+        IReadOnlyList<OutPoint> outputs, IReadOnlyList<UInt128> names, CancellationToken cancellation = default) =>
+        Read(db => Task.FromResult(SqliteQueries.ReadInputs(db, Recent, outputs, names)), cancellation);
 
     public override Task<IReadOnlyList<Unspent>> ReadLargest(
         Hash256 address, Unspent? after, int count, CancellationToken cancellation = default) =>
@@ -165,8 +169,8 @@ internal sealed partial class SqliteChainStore(
         return _writer.InTurn(async db =>
         {
             var (last, recent) = (blocks[^1], _recent is { } kept && kept.IsAt(expected?.Hash) ? kept : new SqliteRecentRows());
-            var (coins, claims) = (CoinChanges.Of(blocks), (List<PayerClaim>?)null);
-            var isMoved = false;
+            var (coins, claims) = (CoinChanges.Of(blocks), ClaimRow.Of(blocks));
+            var (isMoved, isIndexed) = (false, false);
             try
             {
                 isMoved = await Transact(db, async _ =>
@@ -177,7 +181,7 @@ internal sealed partial class SqliteChainStore(
                     if (await db.Execute(MoveIndexed, ("@hash", last.Hash.ToArray()), ("@expected", expected?.Hash.ToArray())) != 1)
                         return true;
                     ledger.Write(HistoryChanges.Of(blocks), await SupplyAt(db, blocks[0].Height - 1));
-                    claims = SqliteClaims.Write(db, ledger, ClaimRow.Of(blocks), last.Hash);
+                    isIndexed = SqliteClaims.Write(db, ledger, claims, last.Hash);
                     return true;
                 });
                 return isMoved;
@@ -185,8 +189,8 @@ internal sealed partial class SqliteChainStore(
             finally
             {
                 // An append that has left the history or the claims behind does not know how they change.
-                if (isMoved && claims is not null) recent.MoveTo(last.Hash, coins.Spent.Select(spent => spent.Output), claims);
-                _recent = isMoved && claims is not null ? recent : null;
+                if (isMoved && isIndexed) recent.MoveTo(last.Hash, coins, claims);
+                _recent = isMoved && isIndexed ? recent : null;
             }
         }, cancellation);
     }
@@ -276,7 +280,7 @@ internal sealed partial class SqliteChainStore(
     }
 
     protected override Task<IReadOnlyList<TransactionPlace?>?> FindClaims(StoreSession db, IReadOnlyList<PayerClaim> claims) =>
-        Task.FromResult(SqliteClaims.Find(db, Recent, claims));
+        Task.FromResult(SqliteClaims.Find(db, claims));
 
     protected override Task WriteClaims(StoreSession db, IReadOnlyList<ClaimRow> claims, Hash256 last)
     {

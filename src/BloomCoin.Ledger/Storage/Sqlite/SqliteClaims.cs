@@ -14,36 +14,46 @@ internal static class SqliteClaims
     private const string InsertClaim =
         "INSERT OR IGNORE INTO claim (name, height, position, owner_id) VALUES (@name, @height, @place, @owner)";
 
-    public static IReadOnlyList<TransactionPlace?>? Find(StoreSession db, SqliteRecentRows? recent, IReadOnlyList<PayerClaim> claims)
+    public static IReadOnlyList<TransactionPlace?>? Find(StoreSession db, IReadOnlyList<PayerClaim> claims)
     {
         using SqliteStatement hasAll = new(db, ChainStore.HasAllClaims), row = new(db, SelectClaim);
         if (!hasAll.Run() || hasAll.Number(0) == 0) return null;
-        var (places, tip) = (new TransactionPlace?[claims.Count], SqliteQueries.ReadTip(db));
+        var places = new TransactionPlace?[claims.Count];
         for (var i = 0; i < places.Length; i++)
         {
-            if (recent?.IsUnclaimed(tip, claims[i]) == true) continue;
-            if (row.With(Mark.ToBytes(claims[i].Name)).With(claims[i].Payer).Run())
+            if (row.WithName(claims[i].Name).With(claims[i].Payer).Run())
                 places[i] = new TransactionPlace(checked((int)row.Number(0)), checked((int)row.Number(1)));
-            else recent?.AddUnclaimed(tip, claims[i]);
         }
 
         return places;
     }
 
-    /// <returns>The claims with their payers; null if the table does not reach their blocks, and so has not got them.</returns>
-    public static List<PayerClaim>? Write(StoreSession db, SqliteLedger ledger, IReadOnlyList<ClaimRow> claims, Hash256 last)
+    /// <summary>Returns whether any payer has claimed one of some names. The table must reach the tip.</summary>
+    public static bool HasAny(StoreSession db, SqliteRecentRows? recent, Hash256 tip, IReadOnlyList<UInt128> names)
     {
-        using SqliteStatement reaches = new(db, "SELECT 1 FROM tip WHERE claimed = @last"), insert = new(db, InsertClaim);
-        if (claims.Count > 0 && !reaches.With(last).Run()) return null;
-        var written = new List<PayerClaim>(claims.Count);
-        foreach (var (name, input, place) in claims)
+        using var row = new SqliteStatement(db, "SELECT 1 FROM claim WHERE name = @name");
+        foreach (var name in names)
         {
-            if (ledger.Find(input) is not { Stored.Coin.Address: var payer }) continue;
-            insert.With(Mark.ToBytes(name)).With(place.Height).With(place.Position).With(ledger.OwnerOf(payer)).Run();
-            written.Add(new PayerClaim(payer, name));
+            if (recent?.IsUnclaimed(tip, name) == true) continue;
+            if (row.WithName(name).Run()) return true;
+            recent?.AddUnclaimed(tip, name);
         }
 
-        return written;
+        return false;
+    }
+
+    /// <returns>False if the table does not reach the blocks of the claims, and so has not got them.</returns>
+    public static bool Write(StoreSession db, SqliteLedger ledger, IReadOnlyList<ClaimRow> claims, Hash256 last)
+    {
+        using SqliteStatement reaches = new(db, "SELECT 1 FROM tip WHERE claimed = @last"), insert = new(db, InsertClaim);
+        if (claims.Count > 0 && !reaches.With(last).Run()) return false;
+        foreach (var (name, input, place) in claims)
+        {
+            if (ledger.Find(input) is { Stored.Coin.Address: var payer })
+                insert.WithName(name).With(place.Height).With(place.Position).With(ledger.OwnerOf(payer)).Run();
+        }
+
+        return true;
     }
 
     public static void Delete(StoreSession db, byte[][] names, int height)

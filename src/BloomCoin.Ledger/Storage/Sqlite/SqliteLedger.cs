@@ -68,6 +68,7 @@ internal sealed class SqliteLedger(StoreSession db, SqliteRecentRows recent, Has
     {
         using SqliteStatement spend = new(db, SpendOutput), insert = new(db, InsertOutput), setOwner = new(db, SetOwner);
         _spent.EnsureCapacity(changes.Spent.Count);
+        _firstOutputs.EnsureCapacity(2 * changes.Spent.Count);
         foreach (var (output, height) in changes.Spent)
         {
             if ((recent.FindUnspent(tip, output) ?? Find(output)) is not { Stored: { SpentHeight: null, Coin: var coin } } row) continue;
@@ -107,23 +108,13 @@ internal sealed class SqliteLedger(StoreSession db, SqliteRecentRows recent, Has
     /// <param name="supply">See <see cref="HistoryBefore.Supply"/>.</param>
     public List<HistoryRow> Derive(HistoryChanges changes, UnspentSum? supply)
     {
-        var spent = new Dictionary<OutPoint, TransactionOutput?>(changes.Spent.Count);
-        foreach (var output in changes.Spent)
-        {
-            if (Find(output) is { } row) spent[output] = row.Owned;
-        }
-
         using var latest = new SqliteStatement(db, SelectBalanceAt);
-        var balances = new Dictionary<Hash256, UnspentSum>();
-        var payers = spent.Values.Where(output => output is not null).Select(output => output!.Value.Address);
-        foreach (var address in supply is null ? [] : changes.Payees.Union(payers))
-        {
-            if (recent.Balances.TryGetValue(address, out var balance)) balances[address] = balance;
-            else if (latest.With(OwnerOf(address)).With(changes.Before).Run())
-                balances[address] = new(UnspentSum.AmountOf(latest.Bytes(0)), latest.Number(1));
-        }
+        return changes.Rows(new HistoryBefore(supply, output => (Find(output) ?? throw CoinChanges.NotUnspent()).Owned, BalanceOf));
 
-        return changes.Rows(new HistoryBefore(supply, spent, balances));
+        UnspentSum BalanceOf(Hash256 address) =>
+            recent.Balances.TryGetValue(address, out var balance) ? balance
+            : latest.With(OwnerOf(address)).With(changes.Before).Run() ? new(UnspentSum.AmountOf(latest.Bytes(0)), latest.Number(1))
+            : default;
     }
 
     /// <summary>Deletes the outputs that a block has created, and restores those that it has spent, if they still exist.</summary>

@@ -59,10 +59,13 @@ internal static class SqliteQueries
     private const string SelectBestHeader =
         "SELECT h.bytes FROM best_chain c CROSS JOIN header h ON h.id = c.header_id WHERE c.height = @height";
 
-    /// <summary>Returns outputs in the order of the request; null for one that is not on the best chain.</summary>
-    public static IReadOnlyList<StoredCoin?> ReadCoins(StoreSession db, SqliteRecentRows? recent, IReadOnlyList<OutPoint> outputs)
+    /// <inheritdoc cref="ICoinStore.ReadInputs"/>
+    public static StoredInputs ReadInputs(
+        StoreSession db, SqliteRecentRows? recent, IReadOnlyList<OutPoint> outputs, IReadOnlyList<UInt128> names)
     {
-        var (coins, unknown, tip) = (new StoredCoin?[outputs.Count], new List<int>(), ReadTip(db));
+        using var seen = new SqliteStatement(db, "SELECT hash, claimed = hash FROM tip WHERE hash IS NOT NULL");
+        var (tip, hasAllClaims) = seen.Run() ? (new Hash256(seen.Bytes(0)), seen.Number(1) != 0) : default;
+        var (coins, unknown) = (new StoredCoin?[outputs.Count], new List<int>());
         for (var i = 0; i < coins.Length; i++)
         {
             if ((coins[i] = recent?.FindUnspent(tip, outputs[i])?.Stored) is null) unknown.Add(i);
@@ -74,14 +77,7 @@ internal static class SqliteQueries
             if (row.Stored.SpentHeight is null) recent?.AddUnspent(tip, outputs[unknown[index]], row);
         }
 
-        return coins;
-    }
-
-    /// <summary>Returns the hash of the tip that a transaction sees; zeros while the store is empty.</summary>
-    public static Hash256 ReadTip(StoreSession db)
-    {
-        using var tip = new SqliteStatement(db, "SELECT hash FROM tip");
-        return tip.Run() && !tip.IsNull(0) ? new Hash256(tip.Bytes(0)) : default;
+        return new(coins, MayBeClaimed: names.Count > 0 && (!hasAllClaims || SqliteClaims.HasAny(db, recent, tip, names)));
     }
 
     /// <summary>Returns the outputs of the best chain, each with its index in the request.</summary>

@@ -15,7 +15,7 @@ internal sealed class SqliteRecentRows
 
     private readonly Lock _lock = new();
     private readonly Dictionary<OutPoint, OutputRow> _unspent = [];
-    private readonly HashSet<PayerClaim> _unclaimed = [];
+    private readonly HashSet<UInt128> _unclaimed = new(EqualityComparer<UInt128>.Create((one, other) => one == other, PayerClaim.HashOf));
     private Hash256? _tip;
 
     /// <summary>The ids of addresses. Only the writer uses them.</summary>
@@ -35,10 +35,10 @@ internal sealed class SqliteRecentRows
         lock (_lock) return _tip == tip && _unspent.TryGetValue(output, out var row) ? row : null;
     }
 
-    /// <summary>Returns whether the chain up to a tip is known to lack a claim.</summary>
-    public bool IsUnclaimed(Hash256? tip, PayerClaim claim)
+    /// <summary>Returns whether the chain up to a tip is known to have no claim with a name.</summary>
+    public bool IsUnclaimed(Hash256? tip, UInt128 name)
     {
-        lock (_lock) return _tip == tip && _unclaimed.Contains(claim);
+        lock (_lock) return _tip == tip && _unclaimed.Contains(name);
     }
 
     public void AddUnspent(Hash256 tip, OutPoint output, OutputRow row)
@@ -48,20 +48,20 @@ internal sealed class SqliteRecentRows
         if (_tip == tip) _unspent[output] = row;
     }
 
-    public void AddUnclaimed(Hash256 tip, PayerClaim claim)
+    public void AddUnclaimed(Hash256 tip, UInt128 name)
     {
         using var locked = _lock.EnterScope();
         if (_unclaimed.Count == Capacity) _unclaimed.Clear();
-        if (_tip == tip) _unclaimed.Add(claim);
+        if (_tip == tip) _unclaimed.Add(name);
     }
 
     /// <summary>Follows a committed append, in its turn.</summary>
-    public void MoveTo(Hash256 tip, IEnumerable<OutPoint> spent, IEnumerable<PayerClaim> claimed)
+    public void MoveTo(Hash256 tip, CoinChanges coins, List<ClaimRow> claims)
     {
         if (Owners.Count > Capacity) (Owners, Balances) = ([], []);
         using var locked = _lock.EnterScope();
-        foreach (var output in spent) _unspent.Remove(output);
-        _unclaimed.ExceptWith(claimed);
+        foreach (var (output, _) in coins.Spent) _unspent.Remove(output);
+        foreach (var claim in claims) _unclaimed.Remove(claim.Name);
         _tip = tip;
     }
 }

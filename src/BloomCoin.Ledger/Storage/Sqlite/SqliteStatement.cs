@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using BloomCoin.Chain;
@@ -35,6 +36,14 @@ internal sealed partial class SqliteStatement(StoreSession db, string sql) : IDi
     {
         Span<byte> bytes = stackalloc byte[Hash256.Length];
         hash.CopyTo(bytes);
+        return With(bytes);
+    }
+
+    /// <summary>Binds the name of a claim.</summary>
+    public SqliteStatement WithName(UInt128 name)
+    {
+        Span<byte> bytes = stackalloc byte[Mark.HalfLength];
+        BinaryPrimitives.WriteUInt128BigEndian(bytes, name);
         return With(bytes);
     }
 

@@ -83,6 +83,8 @@ internal static class CoinModel
             asked.Select(claim => first.TryGetValue(claim, out var one) ? one.Place : (TransactionPlace?)null),
             await store.ReadClaims(asked));
         Assert.Equal(first.Values.Select(one => one.Found).ToHashSet(), [.. await store.FindClaimants(asked)]);
+        foreach (var name in asked.Select(claim => claim.Name).Distinct().Take(20))
+            Assert.True((await store.ReadInputs([], [name])).MayBeClaimed || first.Keys.All(claim => claim.Name != name));
     }
 
     /// <summary>

@@ -131,18 +131,21 @@ public sealed class SqliteChainStoreTests : ChainStoreRules
         await Fill(chain[..1]);
         var epoch = (await Votes.TakeOver()).Epoch;
         Assert.True(await Store.Append(epoch, TestChain.Tip(chain[0]), chain[1..3]));
-        var (input, claim) = (new OutPoint(chain[1].Transactions[0].Id, 0), new PayerClaim(default, 0));
-        Assert.Equal((100ul, null), await Read());
+        var (input, name) = (new OutPoint(chain[1].Transactions[0].Id, 0), UInt128.Zero);
+        Assert.Equal((100ul, false), await Read());
         await Execute("UPDATE output SET amount = 7; INSERT INTO claim SELECT zeroblob(16), id, 1, 1 FROM owner");
 
         Assert.True(await Store.Append(epoch, TestChain.Tip(chain[2]), chain[3..]));
         Assert.NotNull(await Votes.Save(await Votes.ReadFence(), new FinalityWrite("{}", 3, chain[3].Hash, [CommitsOf(chain[3])])));
-        Assert.Equal((100ul, null), await Read());
+        Assert.Equal((100ul, false), await Read());
         await Votes.TakeOver();
-        Assert.Equal((7ul, 1), await Read());
+        Assert.Equal((7ul, true), await Read());
 
-        async Task<(ulong, int?)> Read() =>
-            ((await Coins.ReadCoins([input]))[0]!.Value.Coin.Amount, (await Coins.ReadClaims([claim]))[0]?.Height);
+        async Task<(ulong, bool)> Read()
+        {
+            var (coins, mayBeClaimed) = await Coins.ReadInputs([input], [name]);
+            return (coins[0]!.Value.Coin.Amount, mayBeClaimed);
+        }
     }
 
     [Fact]

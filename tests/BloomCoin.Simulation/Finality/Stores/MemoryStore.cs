@@ -73,6 +73,10 @@ internal class MemoryStore(Database database) : IChainStore, ICoinStore, IVoteSt
     public Task<IReadOnlyList<StoredCoin?>> ReadCoins(IReadOnlyList<OutPoint> outputs, CancellationToken cancellation = default) =>
         List(() => outputs.Select(output => State.Tip!.Coins.TryGetValue(output, out var coin) ? coin : (StoredCoin?)null));
 
+    public async Task<StoredInputs> ReadInputs(
+        IReadOnlyList<OutPoint> outputs, IReadOnlyList<UInt128> names, CancellationToken cancellation = default) =>
+        new(outputs.Count == 0 ? [] : await ReadCoins(outputs, cancellation), MayBeClaimed: names.Count > 0);
+
     public Task<IReadOnlyList<TransactionPlace?>> ReadClaims(IReadOnlyList<PayerClaim> claims, CancellationToken cancellation = default) =>
         List(() =>
         {
