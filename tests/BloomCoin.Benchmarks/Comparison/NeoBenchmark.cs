@@ -9,8 +9,8 @@ namespace BloomCoin.Benchmarks.Comparison;
 /// </summary>
 /// <remarks>
 /// The speed of a machine drifts within minutes. So both systems stay warm, and the processes of one are paused while the other has its
-/// turn. Each result is the median of three runs, with their range. BLOOM_BENCH_PARTS selects "burst", "steady", "cost" or "capacity".
-/// BLOOM_BENCH_BLOCK_MS gives slow cores longer blocks.
+/// turn. Each result is the median of three runs on new networks, with their range. BLOOM_BENCH_PARTS selects "burst", "steady", "cost" or
+/// "capacity". BLOOM_BENCH_BLOCK_MS gives slow cores longer blocks.
 /// </remarks>
 internal sealed class NeoBenchmark(IContestant system, long[] balances)
 {
@@ -34,7 +34,10 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
     /// <summary>Neo's light first half of the warm-up runs beside BloomCoin's second half. Nothing is measured meanwhile.</summary>
     private static readonly TimeSpan HeadStart = TimeSpan.FromMilliseconds(WarmUpBlocks * BlockMs / 2);
 
+    private static readonly Load[] FixedLoads = [new("steady", Rate, Together: 1), new("cost", CostRate, Together)];
+
     private readonly Random _random = new(1);
+    private readonly Dictionary<Load, Row> _rows = [];
 
     /// <summary>The highest rate that the system has held.</summary>
     private int _held;
@@ -67,9 +70,7 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
         try
         {
             if (RowFilter.HasPart("burst")) await CompareBurst(rival);
-            if (RowFilter.HasPart("steady")) await WhenWarm(rival, Payers.Count, (theirs, ours) => CompareAt(Rate, 1, theirs, ours));
-            if (RowFilter.HasPart("cost")) await WhenWarm(rival, ManyCoins, (theirs, ours) => CompareAt(CostRate, Together, theirs, ours));
-            if (RowFilter.HasPart("capacity")) await CompareCapacity(rival);
+            if (RowFilter.HasPart("steady") || RowFilter.HasPart("cost") || RowFilter.HasPart("capacity")) await CompareWarm(rival);
         }
         catch (TimeoutException stall)
         {
@@ -78,25 +79,49 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
         }
     }
 
-    /// <summary>Starts both systems, warms them up, and compares them. Both are paused when the comparison begins.</summary>
-    /// <remarks>Neo starts second, so that its pauses stay below the minute after which it drops a silent peer.</remarks>
-    private static async Task WhenWarm(Rival rival, int coins, Func<NeoBenchmark, NeoBenchmark, Task> compare)
+    /// <remarks>Each run has new networks, because a system may not recover from its highest rate.</remarks>
+    private static async Task CompareWarm(Rival rival)
     {
-        await using var bloom = await BloomContestant.Start(BlockMs, coins);
-        var warming = WarmUp(bloom);
-        await Task.WhenAny(warming, Task.Delay(HeadStart, TimeProvider.System));
-        await using var other = await rival(BlockMs, coins);
-        await compare(await WarmUp(other), await warming);
+        var loads = Array.FindAll(FixedLoads, load => RowFilter.HasPart(load.Part));
+        var runs = new List<(NeoBenchmark Theirs, NeoBenchmark Ours)>();
+        while (runs.Count < Runs) runs.Add(await RunWarm(rival, loads));
+        Console.WriteLine($"\nThe median of {Runs} runs, with their range:\n\n{Row.Header}");
+        foreach (var load in loads) Row.Compare(load.Title, runs.ConvertAll(run => (run.Theirs._rows[load], run.Ours._rows[load])));
+        if (!RowFilter.HasPart("capacity")) return;
+        var (other, own) = (runs[0].Theirs.Name, runs[0].Ours.Name);
+        Console.WriteLine($"\nThe highest rate with a p99 below {HeldBelowMs} ms: "
+            + $"{other} {Row.Summarise(runs.Select(run => (double)run.Theirs._held))}, "
+            + $"{own} {Row.Summarise(runs.Select(run => (double)run.Ours._held))}; "
+            + $"relative to {other} {Row.Summarise(runs.Select(run => (double)run.Ours._held / run.Theirs._held))}");
     }
 
-    private static async Task CompareAt(int rate, int together, NeoBenchmark theirs, NeoBenchmark ours)
+    /// <summary>
+    /// Starts both systems, warms them up, and gives them the fixed loads in turns. Then raises the load in steps, until each system has
+    /// met a rate that it does not hold.
+    /// </summary>
+    /// <remarks>Neo starts second, so that its pauses stay below the minute after which it drops a silent peer.</remarks>
+    private static async Task<(NeoBenchmark Theirs, NeoBenchmark Ours)> RunWarm(Rival rival, Load[] loads)
     {
-        var runs = new List<(Row, Row)>();
-        while (runs.Count < Runs) runs.Add((await theirs.TakeTurn(rate, together), await ours.TakeTurn(rate, together)));
-        Row.Compare(TitleOf(rate, together), runs);
-        await Task.WhenAll(theirs.Continue(), ours.Continue());
-        await theirs.CheckBalances();
-        await ours.CheckBalances();
+        await using var bloom = await BloomContestant.Start(BlockMs, ManyCoins);
+        var warming = WarmUp(bloom);
+        await Task.WhenAny(warming, Task.Delay(HeadStart, TimeProvider.System));
+        await using var other = await rival(BlockMs, ManyCoins);
+        var (theirs, ours) = (await WarmUp(other), await warming);
+        List<NeoBenchmark> holding = [theirs, ours];
+        foreach (var load in loads)
+        {
+            foreach (var run in holding) run._rows[load] = await run.TakeTurn(load, checksBalances: load == loads[^1]);
+        }
+
+        for (var rate = FirstRate; holding.Count > 0 && RowFilter.HasPart("capacity"); rate += Rate * (1 + (rate / 600)))
+        {
+            foreach (var run in holding.ToList())
+            {
+                if (!await run.Holds(new Load("capacity", rate, Together))) holding.Remove(run);
+            }
+        }
+
+        return (theirs, ours);
     }
 
     private static async Task CompareBurst(Rival rival)
@@ -106,34 +131,6 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
             runs.Add((await MeasureBurst(rival(BurstBlockMs, Burst)), await MeasureBurst(BloomContestant.Start(BurstBlockMs, Burst))));
         Row.Compare($"a burst of {Burst}, blocks of {BurstBlockMs} ms", runs);
     }
-
-    /// <summary>Raises the load in steps. The systems take turns, and each leaves at the first rate that it does not hold.</summary>
-    /// <remarks>Each run has new networks, because a system may not recover from its last rate.</remarks>
-    private static async Task CompareCapacity(Rival rival)
-    {
-        var runs = new List<(NeoBenchmark Theirs, NeoBenchmark Ours)>();
-        while (runs.Count < Runs) await WhenWarm(rival, ManyCoins, Raise);
-        var (other, own) = (runs[0].Theirs.Name, runs[0].Ours.Name);
-        Console.WriteLine($"The highest rate with a p99 below {HeldBelowMs} ms: "
-            + $"{other} {Row.Summarise(runs.Select(run => (double)run.Theirs._held))}, "
-            + $"{own} {Row.Summarise(runs.Select(run => (double)run.Ours._held))}; "
-            + $"relative to {other} {Row.Summarise(runs.Select(run => (double)run.Ours._held / run.Theirs._held))}");
-
-        async Task Raise(NeoBenchmark theirs, NeoBenchmark ours)
-        {
-            runs.Add((theirs, ours));
-            List<NeoBenchmark> holding = [theirs, ours];
-            for (var rate = FirstRate; holding.Count > 0; rate += Rate * (1 + (rate / 600)))
-            {
-                foreach (var run in holding.ToList())
-                {
-                    if (!await run.Holds(rate)) holding.Remove(run);
-                }
-            }
-        }
-    }
-
-    private static string TitleOf(int rate, int together) => $"{rate} a second, {together} in a request, blocks of {BlockMs} ms";
 
     /// <summary>Raises the load while .NET compiles the hot methods, and then pauses the system.</summary>
     private static async Task<NeoBenchmark> WarmUp(IContestant system)
@@ -156,35 +153,32 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
         return row;
     }
 
-    private async Task<Row> TakeTurn(int rate, int together)
+    private async Task<Row> TakeTurn(Load load, bool checksBalances = false)
     {
         await Continue();
-        await Pay(SettlingSeconds * rate / 5, together, rate / 5);
-        var row = await Pay(PaymentLoad.SecondsOr(30) * rate, together, rate);
+        var settling = Math.Min(Rate, load.Rate / 5);
+        await Pay(SettlingSeconds * settling, load.Together, settling);
+        var row = await Pay(PaymentLoad.SecondsOr(30) * load.Rate, load.Together, load.Rate);
+        Row.Print(load.Title, row);
+        if (checksBalances || row.P99 >= HeldBelowMs) await CheckBalances();
         await Pause();
         return row;
     }
 
     /// <summary>Takes a turn at one rate. After a system's last turn, its balances are checked, unless it has stalled.</summary>
-    private async Task<bool> Holds(int rate)
+    private async Task<bool> Holds(Load load)
     {
-        var title = TitleOf(rate, Together);
-        await Continue();
         try
         {
-            await Pay(SettlingSeconds * Rate, Together, Rate);
-            var row = await Pay(PaymentLoad.SecondsOr(30) * rate, Together, rate);
-            Row.Print(title, row);
-            if (row.P99 < HeldBelowMs) _held = rate;
-            else await CheckBalances();
+            if ((await TakeTurn(load)).P99 < HeldBelowMs) _held = load.Rate;
         }
         catch (TimeoutException stall)
         {
-            Console.WriteLine($"| {title} | {stall.Message} |");
+            Console.WriteLine($"| {load.Title} | {stall.Message} |");
+            await Pause();
         }
 
-        await Pause();
-        return _held == rate;
+        return _held == load.Rate;
     }
 
     private Task Continue() => Task.WhenAll(system.Processes.Select(process => process.Continue()));
@@ -233,5 +227,11 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
         {
             if (!read.SequenceEqual(balances)) throw new InvalidDataException($"a validator of {system.Name} has wrong balances");
         }
+    }
+
+    /// <summary>The payments a second and in a request, and the part of the benchmark that has them.</summary>
+    private sealed record Load(string Part, int Rate, int Together)
+    {
+        public string Title => $"{Rate} a second, {Together} in a request, blocks of {BlockMs} ms";
     }
 }
