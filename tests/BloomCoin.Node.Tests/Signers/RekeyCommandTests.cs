@@ -17,6 +17,8 @@ public sealed class RekeyCommandTests(RekeyCommandTests.Sealer sealer) : IClassF
 
     public void Dispose() => _folder.Delete(recursive: true);
 
+    private string Network => $"--network {sealer.Network.Files.Network}";
+
     [Fact]
     public async Task A_key_file_is_changed_only_if_the_change_can_be_made_and_gets_the_journal()
     {
@@ -62,23 +64,25 @@ public sealed class RekeyCommandTests(RekeyCommandTests.Sealer sealer) : IClassF
         await Fund("a.key");
         const string Change = "signers a.key a.key b.key --threshold 2 --draft change.json";
         Assert.Contains("add --yes", (await Bloom.Run(sealer.Network[0], WordsOf(Change))).Line, StringComparison.Ordinal);
-        await Expect(0, "one lost key locks", Change, "sign change.json a.key b.key --yes");
+        await Expect(0, "one lost key locks", Change, $"sign change.json a.key b.key --yes {Network}");
         await Expect(0, "2 of 2 keys is final", "submit change.json", "submit change.json");
         await Expect(1, "--draft", $"pay a.key {Payee} 0.0001");
 
         await File.WriteAllLinesAsync(PathOf("t.csv"), Enumerable.Range(1, 6000).Select(row => $"{Payee},0.00000001"));
         await Expect(2, "the file exists", "pay a.key --file t.csv --id wages --draft c.key");
         const string Write = "pay a.key --file t.csv --id wages --draft t.json";
-        await Expect(0, "6000", Write, $"sign t.json b.key --network {sealer.Network.Files.Network}");
+        await Expect(0, "6000", Write, $"sign t.json b.key {Network}");
         await Expect(0, "by 1 more of the signers", Write);
         await Expect(1, "1 more of the signers", "submit t.json");
-        await Expect(1, "is no signer", "sign t.json c.key");
+        await Expect(1, "is no signer", $"sign t.json c.key {Network}");
+        await Expect(2, "add --network", "sign t.json a.key");
+        await Expect(0, "as its author says", "sign t.json");
         await Expect(1, "it is for the network", "sign t.json a.key --network devnet");
         var text = await File.ReadAllTextAsync(PathOf("t.json"));
         await File.WriteAllTextAsync(PathOf("altered.json"), text.Replace("\"wages\"", "\"bonus\"", StringComparison.Ordinal));
         await Expect(2, "damaged, altered or no draft", "sign altered.json a.key", "submit altered.json", "submit t.csv");
 
-        await Expect(0, "bloom submit", "sign t.json a.key");
+        await Expect(0, "bloom submit", $"sign t.json a.key {Network}");
         await Task.WhenAll(Expect(0, "6000 payees are paid", "submit t.json"), Expect(0, "6000 payees are paid", "submit t.json"));
         await Expect(1, "paid already", Write);
     }
@@ -93,7 +97,8 @@ public sealed class RekeyCommandTests(RekeyCommandTests.Sealer sealer) : IClassF
         File.Move(PathOf("new.key"), PathOf("my.key"), overwrite: true);
         Assert.Equal(0, (await Pay("one")).Code);
 
-        await Expect(0, "", "signers my.key my.key b.key --threshold 2 --draft c.json", "sign c.json my.key b.key --yes", "submit c.json");
+        await Expect(0, "", "signers my.key my.key b.key --threshold 2 --draft c.json");
+        await Expect(0, "", $"sign c.json my.key b.key --yes {Network}", "submit c.json");
         Assert.EndsWith("with --draft", (await Pay("two")).Lines, StringComparison.Ordinal);
 
         Task<(int Code, string Lines)> Pay(string id) =>

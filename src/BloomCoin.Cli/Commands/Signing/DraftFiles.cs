@@ -81,7 +81,7 @@ internal static class DraftFiles
     /// <param name="isNetworkKnown">Whether a node or a definition has confirmed the network.</param>
     public static void Describe(FactSheet sheet, OrderDraft draft, bool isNetworkKnown)
     {
-        var doubt = isNetworkKnown ? "" : ", as its author says: --network proves it";
+        var doubt = isNetworkKnown ? "" : ", as its author says";
         sheet.Add("network", $"{Escape(draft.Network)} {draft.Genesis.ToString()[..8]}{doubt}");
         sheet.Add("from", sheet.Address(draft.Payer));
         sheet.Add("id", Escape(draft.Id));
@@ -109,7 +109,7 @@ internal static class DraftFiles
     {
         foreach (var key in draft.Signers.Keys.Union(draft.NewSigners?.Keys ?? []))
             sheet.Add(draft.SignedBy.Contains(key) ? "signed" : "not signed", sheet.Address(key));
-        sheet.Add("next", draft.Missing is { } missing ? $"bloom sign {path} KEY, by {missing}" : $"bloom submit {path}");
+        sheet.Add("next", draft.Missing is { } missing ? $"bloom sign {path} KEY --network FILE, by {missing}" : $"bloom submit {path}");
     }
 
     /// <summary>Returns the risk of a threshold that needs all of several keys; null for any other.</summary>

@@ -22,7 +22,7 @@ public sealed class SignCommand
 
     private readonly Option<string?> _network = new("--network")
     {
-        Description = "Refuse a draft that is not proved to spend coins of the network in this definition.",
+        Description = "The definition of the network whose coins you mean to spend. Needed with a key.",
         HelpName = "FILE",
     };
 
@@ -51,20 +51,27 @@ public sealed class SignCommand
         var (draft, fault) = DraftFiles.Read(path);
         if (draft is null) return context.End(ExitCode.Unusable, fault!);
         context.Symbol = "coins";
+        var (keyFiles, isProved) = (parsed.GetValue(_keys) ?? [], false);
+        if (definition is null && keyFiles.Length > 0)
+            return context.End(ExitCode.Unusable, $"{path} is not signed: add --network with the definition of your network");
         if (definition is not null)
         {
             var (network, unusable) = NetworkName.Read(definition);
             if (network is null) return context.End(ExitCode.Unusable, $"cannot use {definition}: {unusable ?? "there is no such file"}");
-            if (draft.CheckNetwork(network) is { } foreign) return context.End(ExitCode.Refused, $"{path} is not signed: {foreign}");
+
+            // A network without votes has no receipts, so only the author's word can be checked there.
+            isProved = network.Definition?.HasVotes == true;
+            if ((isProved || draft.Genesis != network.GenesisHash) && draft.CheckNetwork(network) is { } foreign)
+                return context.End(ExitCode.Refused, $"{path} is not signed: {foreign}");
             context.Symbol = network.Symbol;
         }
 
         // With --json, the output has only the document.
-        if (asJson) DraftFiles.Describe(new FactSheet(context.Error) { Symbol = context.Symbol }, draft, definition is not null);
-        else context.Report(null, sheet => DraftFiles.Describe(sheet, draft, definition is not null));
+        if (asJson) DraftFiles.Describe(new FactSheet(context.Error) { Symbol = context.Symbol }, draft, isProved);
+        else context.Report(null, sheet => DraftFiles.Describe(sheet, draft, isProved));
 
         var signed = draft;
-        foreach (var keyFile in parsed.GetValue(_keys) ?? [])
+        foreach (var keyFile in keyFiles)
         {
             var (opened, unusable) = PayCommand.Open(context, keyFile);
             using var key = opened;
