@@ -325,7 +325,7 @@ public enum ConditionKind
     SiloSettingMisplaced = 46,
 
     /// <summary>
-    /// PostgreSQL can lose final payments, or will stop working: see <see href="docs/conditions.md#database-at-risk">what the silos
+    /// The database can lose final payments, or will stop working: see <see href="docs/conditions.md#database-at-risk">what the silos
     /// check</see>.
     /// </summary>
     /// <remarks>Make the change that the message names. The silos check once a minute.</remarks>

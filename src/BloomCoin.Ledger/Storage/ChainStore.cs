@@ -230,7 +230,7 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore, IDatabaseS
 
     public virtual Task<long> ReadOtherBytes() => Task.FromResult(0L);
 
-    public virtual Task<IReadOnlyList<string>> FindRisks() => Task.FromResult<IReadOnlyList<string>>([]);
+    public abstract Task<IReadOnlyList<string>> FindRisks();
 
     public virtual Task<string?> FindBlocker() => Task.FromResult<string?>(null);
 

@@ -38,6 +38,16 @@ internal sealed partial class SqliteChainStore
         "SELECT page_count * page_size FROM pragma_page_count(), pragma_page_size()",
         row => (row.GetInt64(0), (long?)ReadFree())), CancellationToken.None);
 
+    public override Task<IReadOnlyList<string>> FindRisks() => Read<IReadOnlyList<string>>(async db =>
+    {
+        var (pages, most) = (await CountOf("page_count"), await CountOf("max_page_count"));
+        return pages < most / 4 * 3
+            ? []
+            : [$"the SQLite file has {100 * pages / most} % of its greatest size: see docs/limits.md#the-store"];
+
+        Task<long> CountOf(string pragma) => db.First($"PRAGMA {pragma}", row => row.GetInt64(0));
+    }, CancellationToken.None);
+
     /// <summary>
     /// Writes a number to the first page of the file, and reads it from the file that is at the path. The write reaches only the
     /// write-ahead log, which reuses its old pages. So the free space and the checkpoints are checked too.
@@ -55,14 +65,18 @@ internal sealed partial class SqliteChainStore
         }
         catch (SqliteException e) when (SqliteFailure.IsLock(e))
         {
-            throw new ChainStoreException("another program holds the lock on the database: close it", isTransient: true, e) { Condition = ConditionKind.TipHeld };
+            throw new ChainStoreException("another program holds the lock on the database: close it", isTransient: true, e)
+            {
+                Condition = ConditionKind.TipHeld,
+            };
         }
         finally
         {
             Execute(connection, $"PRAGMA busy_timeout = {patience}");   // the connection returns to the pool
         }
 
-        using (var again = source.OpenAgain()) source.RequireFile(isSame: Execute(again, "PRAGMA user_version") is long probe && probe == _probes);
+        using (var again = source.OpenAgain())
+            source.RequireFile(isSame: Execute(again, "PRAGMA user_version") is long probe && probe == _probes);
 
         if (ReadFree() is < RequiredSpace and var free)
         {

@@ -149,6 +149,17 @@ public sealed class SqliteChainStoreTests : ChainStoreRules
     }
 
     [Fact]
+    public async Task A_file_near_its_greatest_size_is_at_risk()
+    {
+        await Fill(TestChain.New(1));
+        await using var usual = SqliteDataSource.ForChain(Path.Combine(_directory, "chain.db"));
+        await using var full = SqliteDataSource.WithPragmas(usual.Path, "PRAGMA max_page_count = 1");
+        using (var store = new SqliteChainStore(usual)) Assert.Empty(await store.FindRisks());
+        using (var store = new SqliteChainStore(full)) Assert.Contains("100 % of its greatest size", Assert.Single(await store.FindRisks()));
+        full.CloseIdle();
+    }
+
+    [Fact]
     public async Task Probing_a_file_that_cannot_be_written_fails()
     {
         await Fill(TestChain.New(1));
