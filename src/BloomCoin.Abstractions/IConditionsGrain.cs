@@ -23,7 +23,8 @@ internal interface IConditionsGrain : IGrainWithStringKey
 /// <param name="Name">The silo's name.</param>
 /// <param name="Conditions">Its conditions.</param>
 [GenerateSerializer, Immutable, Alias("conditions.silo.v1"), EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SiloReport([property: Id(0)] SiloAddress Silo, [property: Id(1)] string Name, [property: Id(2)] ReportedCondition[] Conditions)
+public sealed record SiloReport(
+    [property: Id(0)] SiloAddress Silo, [property: Id(1)] string Name, [property: Id(2)] ReportedCondition[] Conditions)
 {
     /// <summary>The silos that this one misses; null if it does not say.</summary>
     [Id(3)]

@@ -57,7 +57,7 @@ internal sealed class BranchCoins
         return _below;
     }
 
-    /// <summary>Reads the outputs that the blocks spend and do not create themselves, and which of their claims exist at the fork.</summary>
+    /// <summary>Reads the outputs that the blocks spend and do not create themselves, and their claims at the fork.</summary>
     public async Task Load(IReadOnlyList<Block> blocks)
     {
         _loaded.Clear();

@@ -46,7 +46,8 @@ internal sealed class DeferredWrites(IMempoolStore store, bool isOn) : IMempoolS
         if (!isOn) return store.Change(writer, change, cancellation);
         if (change.Returned.Count > 0 || Count + change.Added.Count + change.Removed.Count > Limit)
             return Write(writer, change, All, cancellation);
-        if (change.Added.Any(row => row.IsLocal)) return Write(writer, change, FindDeferred(change.Added.SelectMany(ParentsOf)), cancellation);
+        if (change.Added.Any(row => row.IsLocal))
+            return Write(writer, change, FindDeferred(change.Added.SelectMany(ParentsOf)), cancellation);
 
         _writer = writer;
         foreach (var row in change.Added)

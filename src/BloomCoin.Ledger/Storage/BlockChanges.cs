@@ -258,7 +258,8 @@ internal sealed class HistoryChanges(int start)
 /// <param name="Supply">All unspent outputs; null if the history lacks balances there. The new rows then lack them too.</param>
 /// <param name="FindSpent">Returns one of <see cref="HistoryChanges.Spent"/>; null if it is only data. Throws if it is missing.</param>
 /// <param name="FindBalance">Returns the unspent outputs of a payee or a payer. An address without a row has none.</param>
-internal sealed record HistoryBefore(UnspentSum? Supply, Func<OutPoint, TransactionOutput?> FindSpent, Func<Hash256, UnspentSum> FindBalance);
+internal sealed record HistoryBefore(
+    UnspentSum? Supply, Func<OutPoint, TransactionOutput?> FindSpent, Func<Hash256, UnspentSum> FindBalance);
 
 /// <summary>What a transaction does to an address.</summary>
 internal sealed class HistoryRow(TransactionPlace place, Hash256 txid, Hash256 address, UnspentSum? balance)

@@ -74,8 +74,9 @@ internal sealed partial class PostgreSqlChainStore
         }
 
         await StoreSession.ReadToEnd(reader, cancellation);
-        return new HistoryBefore(
-            supply, output => spent.TryGetValue(output, out var owned) ? owned : throw CoinChanges.NotUnspent(), balances.GetValueOrDefault);
+        return new HistoryBefore(supply, FindSpent, balances.GetValueOrDefault);
+
+        TransactionOutput? FindSpent(OutPoint output) => spent.TryGetValue(output, out var owned) ? owned : throw CoinChanges.NotUnspent();
     }
 
     private static void AddHistory(NpgsqlBatch batch, List<HistoryRow> rows)
