@@ -219,7 +219,7 @@ public sealed partial class BloomWallet : IDisposable
             var run = new PaymentRun(Payer, plain, order, await OpenJournal(id, order, cancellation), rounds, cancellation);
             var payout = await run.Pay(wait);
             span?.SetTag("bloom.txid", payout.Parts[0].Transaction.Id.ToString()).SetTag("bloom.final", payout.IsFinal);
-            return withReceipts ? await payout.AddReceipts(_node, rounds, cancellation) : payout;
+            return withReceipts ? await payout.AddReceipts(Payer, rounds, cancellation) : payout;
         }
         catch (Exception failure)
         {

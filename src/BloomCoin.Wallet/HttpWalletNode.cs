@@ -68,6 +68,16 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
     public async Task<NodeAnswer<Hash256>> Submit(Transaction transaction, CancellationToken cancellation) =>
         new(transaction.Id, (await Ask(NodeRequest.Submit(transaction), ApiJson.Default.SubmittedFacts, cancellation)).Answer.WhyBehind);
 
+    public async Task<NodeAnswer<HashSet<Hash256>>> SubmitAll(Transaction[] transactions, CancellationToken cancellation)
+    {
+        var body = new SignedTransactions(Array.ConvertAll(transactions, one => Convert.ToHexStringLower(one.Bytes.Span)));
+        var request = NodeRequest.Submit("transactions/batch", body, ApiJson.Default.SignedTransactions);
+        var ((results, whyBehind), _) = await Ask(request, ApiJson.Default.SubmittedListFacts, cancellation);
+        var held = transactions.Zip(results.Transactions ?? [])
+            .Where(one => one.Second is { Outcome: "Accepted" or "AlreadyHeld" or "Confirmed" } && one.Second.Txid == $"{one.First.Id}");
+        return new([.. held.Select(one => one.First.Id)], whyBehind);
+    }
+
     public async Task<KnownTransaction?> Find(Hash256 txid, CancellationToken cancellation) =>
         await FindTransaction($"{txid}", cancellation) is { } found ? new(found.Block) : null;
 
@@ -84,19 +94,11 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
         (await Get(FormattableString.Invariant($"blocks?before={height + 1}&limit=1"), ApiJson.Default.BlockPage, cancellation)).Blocks
             is [{ Confirmations: null or { Final: true } } block] && block.Height == height;
 
-    public async Task<Transaction?> Read(Hash256 txid, CancellationToken cancellation)
-    {
-        try
-        {
-            return await _reader.ReadBytes($"transactions/{txid}/raw", Parse, cancellation);
-        }
-        catch (NodeException missing) when (missing.Status == HttpStatusCode.NotFound)
-        {
-            return null;
-        }
+    public Task<Transaction?> Read(Hash256 txid, CancellationToken cancellation) => FindBytes(
+        $"transactions/{txid}/raw", bytes => Transaction.TryParse(bytes, out var read, out _) && read.Id == txid ? read : null, cancellation);
 
-        Transaction? Parse(byte[] bytes) => Transaction.TryParse(bytes, out var read, out _) && read.Id == txid ? read : null;
-    }
+    public Task<Block?> ReadBlock(Hash256 hash, CancellationToken cancellation) =>
+        FindBytes($"blocks/{hash}/raw", bytes => Block.TryParse(bytes, out var read, out _) ? read : null, cancellation);
 
     public async Task<Hash256?> FindFirstPayment(
         Hash256 payer, Hash256 payee, int fromHeight, int toHeight, CancellationToken cancellation)
@@ -133,6 +135,19 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
 
     private static NodeRequest LookUp(Hash256 payer, string route, UInt128[] names) =>
         new($"addresses/{payer}/{route}?names={string.Join(',', names.Select(Mark.ToText))}", AnswerType.Json);
+
+    private async Task<T?> FindBytes<T>(string path, Func<byte[], T?> parse, CancellationToken cancellation)
+        where T : class
+    {
+        try
+        {
+            return await _reader.ReadBytes(path, parse, cancellation);
+        }
+        catch (NodeException missing) when (missing.Status == HttpStatusCode.NotFound)
+        {
+            return null;
+        }
+    }
 
     private Task<NetworkFacts> ReadNetwork(CancellationToken cancellation) => Get("network", ApiJson.Default.NetworkFacts, cancellation);
 

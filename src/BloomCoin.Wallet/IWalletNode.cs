@@ -18,6 +18,9 @@ internal interface IWalletNode
     /// <summary>Submits a transaction, and returns if the node has it now, pending or in a block.</summary>
     Task<NodeAnswer<Hash256>> Submit(Transaction transaction, CancellationToken cancellation);
 
+    /// <summary>Submits several transactions, and returns the txids of those that the node has now.</summary>
+    Task<NodeAnswer<HashSet<Hash256>>> SubmitAll(Transaction[] transactions, CancellationToken cancellation);
+
     /// <summary>
     /// Throws a refusal with the status 403 if the caller is known to lack the right to pay. A wallet calls this after
     /// <see cref="GetFunds"/>, because a refused submission would leave the order undecided.
@@ -29,6 +32,9 @@ internal interface IWalletNode
 
     /// <summary>Returns a transaction that is pending or on the best chain; null if there is none.</summary>
     Task<Transaction?> Read(Hash256 txid, CancellationToken cancellation);
+
+    /// <summary>Returns a block; null if the node lacks it.</summary>
+    Task<Block?> ReadBlock(Hash256 hash, CancellationToken cancellation);
 
     /// <summary>Returns the first transaction within some heights by which one address pays another one; null if there is none.</summary>
     Task<Hash256?> FindFirstPayment(Hash256 payer, Hash256 payee, int fromHeight, int toHeight, CancellationToken cancellation);

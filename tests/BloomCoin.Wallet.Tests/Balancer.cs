@@ -22,9 +22,12 @@ internal sealed class Balancer(LaggingNetwork network, Random random, SimulatedT
     /// <summary>The share of the requests and of the answers that take up to 20 s, so that others overtake them, in percent.</summary>
     public int Delays { get; set; }
 
+    /// <summary>Whether a node waits up to a second until a transaction is final, if the request asks for that.</summary>
+    public bool Waits { get; set; }
+
     public HttpMessageHandler CreateHandler(LaggingNetwork.Node? only) => new Handler(this, only);
 
-    private async Task<HttpResponseMessage> Send(string[] path, Transaction? submitted, LaggingNetwork.Node? only)
+    private async Task<HttpResponseMessage> Send(string[] path, Transaction[] submitted, bool asksToWait, LaggingNetwork.Node? only)
     {
         var (there, back) = (DrawDelay(), DrawDelay());
         if (Happens(Repeats)) time.After(random.Next(2) == 0 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(random.Next(20_000)), Copy);
@@ -37,6 +40,9 @@ internal sealed class Balancer(LaggingNetwork network, Random random, SimulatedT
         await Task.Delay(there, time).ConfigureAwait(false);
         var (node, fault) = (only ?? Choose(), Happens(Failures) ? random.Next(7) : -1);
         if (node.Fault == NodeFault.Hangs) return await GiveUp(Timeout - there).ConfigureAwait(false);
+
+        for (var looks = 0; asksToWait && Waits && looks < 50 && !node.IsFinal(Hash256.Parse(path[^1])); looks++)
+            await Task.Delay(TimeSpan.FromMilliseconds(20), time).ConfigureAwait(false);
 
         // The first four failures come before the node has the request, and the others after it has carried it out.
         var answer = fault is >= 0 and < 4 ? null : node.Answer(path, submitted);
@@ -76,13 +82,20 @@ internal sealed class Balancer(LaggingNetwork network, Random random, SimulatedT
         /// <remarks>A request goes on after its caller has left. A cancelled delay would also continue on the thread pool.</remarks>
         protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
         {
-            Transaction? submitted = null;
-            if (request.Content is JsonContent { Value: SignedTransaction { Hex: { } hex } })
-                Assert.True(Transaction.TryParse(Convert.FromHexString(hex), out submitted, out _));
+            var submitted = (request.Content as JsonContent)?.Value switch
+            {
+                SignedTransaction one => [Parse(one.Hex!)],
+                SignedTransactions several => several.Hex!.Select(Parse).ToArray(),
+                _ => [],
+            };
             var path = request.RequestUri!.PathAndQuery.Replace("?names=", "/").Split('?')[0].Split('/')[3..];
-            var answer = await balancer.Send(path, submitted, only).ConfigureAwait(false);
+            var asksToWait = request.RequestUri.Query.StartsWith("?wait=", StringComparison.Ordinal);
+            var answer = await balancer.Send(path, submitted, asksToWait, only).ConfigureAwait(false);
             cancellationToken.ThrowIfCancellationRequested();
             return answer;
         }
+
+        private static Transaction Parse(string hex) =>
+            Transaction.TryParse(Convert.FromHexString(hex), out var transaction, out _) ? transaction : throw new FormatException(hex);
     }
 }

@@ -16,66 +16,9 @@ public sealed class FaultyNetworkTests : IDisposable
 
     public void Dispose() => _key.Dispose();
 
-    [Fact]   // a caller believes each refusal, and repeats the id after any other failure
-    public void No_id_is_paid_twice_no_refused_order_is_paid_and_each_order_ends_once_the_faults_end() => Search((random, time) =>
-    {
-        var network = new LaggingNetwork(random, time, _key.Address, Enumerable.Repeat(Coin, Draw(1, 1, 3, 20)), nodes: Draw(2, 3, 3, 5))
-        {
-            LongestLag = Draw(10, 80, 500),
-            BlockMilliseconds = Draw(200, 2000),
-            LosesPayments = Draw(false, true),
-            Balancer = { Turn = Draw<int?>(null, 0), Failures = Draw(0, 8, 20), Repeats = Draw(10, 50), Delays = Draw(0, 2, 10) },
-        };
-        var (refused, orders) = (new HashSet<ulong>(), 12);
-        using var node = network.Connect();
-        var programs = Enumerable.Range(0, Draw(1, 2, 4)).Select(_ => new Program(node, _key, random)).ToList();
-        var (all, areFaultsOver) = (programs.ToList(), false);
-        for (var second = 0; second < 60; second += 1 + random.Next(4)) time.After(TimeSpan.FromSeconds(second), Disturb);
-        time.After(TimeSpan.FromSeconds(60), EndFaults);
-        time.Run(async () =>
-        {
-            await ForEach(orders, atOnce: Draw(1, 4, 12), async number =>
-            {
-                await Task.Delay(TimeSpan.FromMilliseconds(random.Next(3000)), time);
-                var (payee, wasCalm) = (new Payee(TestBlocks.Bob, (ulong)number), areFaultsOver);
-                while (await Record.ExceptionAsync(() => Draw([.. programs]).Pay($"{number}", payee)) is { } failure)
-                {
-                    Assert.True(failure is NodeException or PaymentException or OperationCanceledException, $"{failure}");
-                    if (failure is not PaymentException { Failure: PaymentFailure.Refused }) continue;
-                    Assert.False(wasCalm, $"an affordable order is refused: {failure.Message}");
-                    refused.Add(payee.Amount);
-                    return;
-                }
-            });
-            await Task.Delay(TimeSpan.FromSeconds(120), time);   // the last copies arrive, and nodes that were cut off pass them on
-        });
-        var paid = network.PaidTo(TestBlocks.Bob).ToList();
-        Assert.True(paid.Distinct().Count() == paid.Count, "an id is paid twice");
-        Assert.False(paid.Exists(refused.Contains), "a refused order is paid");
-        Assert.Equal(Amounts(orders).Except(refused), paid);
-        all.ForEach(program => program.Dispose());
-
-        T Draw<T>(params T[] choices) => choices[random.Next(choices.Length)];
-
-        // The first node stays current.
-        void Disturb()
-        {
-            var (other, at) = (network.Nodes[random.Next(1, network.Nodes.Count)], random.Next(programs.Count));
-            other.SealAlone();
-            if (random.Next(2) == 0) other.Suffer(Draw([.. Enum.GetValues<NodeFault>(), NodeFault.CutOff, NodeFault.None]));
-            if (random.Next(2) == 0) other.AcceptRivals(_key.Address);
-            if (random.Next(6) > 0) return;
-            var killed = programs[at];
-            all.Add(programs[at] = new Program(node, _key, random));
-            killed.Kill();
-        }
-
-        void EndFaults()
-        {
-            (network.Balancer.Failures, network.Balancer.Repeats, network.Balancer.Delays, areFaultsOver) = (0, 0, 0, true);
-            foreach (var one in network.Nodes) one.Suffer(NodeFault.None);
-        }
-    }, seeds: 200);
+    [Theory, InlineData(false), InlineData(true)]   // a caller believes each refusal, and repeats the id after any other failure
+    public void No_id_is_paid_twice_no_refused_order_is_paid_and_each_order_ends_once_the_faults_end(bool isCrowded) =>
+        Search((random, time) => PayThroughFaults(random, time, isCrowded), seeds: isCrowded ? 40 : 200);
 
     [Theory, MemberData(nameof(Rotations))]   // the faulty node lists a coin that is spent, and lacks the money for the last order
     public void With_one_faulty_node_of_three_a_new_wallet_pays_within_10_s_or_later_if_that_node_hangs(string name, int turn) =>
@@ -214,6 +157,76 @@ public sealed class FaultyNetworkTests : IDisposable
         using var node = network.Connect(network.Nodes[^1]);
         using var wallet = new BloomWallet(node, key);
         await wallet.Pay($"other {payee.Amount}", payee);
+    }
+
+    /// <summary>In a crowded run, so many calls begin together that they share their requests.</summary>
+    private void PayThroughFaults(Random random, SimulatedTime time, bool isCrowded)
+    {
+        var coins = Enumerable.Repeat(Coin, isCrowded ? Draw(20, 100) : Draw(1, 1, 3, 20));
+        var network = new LaggingNetwork(random, time, _key.Address, coins, nodes: Draw(2, 3, 3, 5))
+        {
+            LongestLag = Draw(10, 80, 500),
+            BlockMilliseconds = Draw(200, 2000),
+            LosesPayments = Draw(false, true),
+            Balancer = { Turn = Draw<int?>(null, 0), Failures = Draw(0, 8, 20), Repeats = Draw(10, 50), Delays = Draw(0, 2, 10) },
+        };
+        network.Balancer.Waits = isCrowded;
+        var (refused, orders) = (new HashSet<ulong>(), isCrowded ? 48 : 12);
+        using var node = network.Connect();
+        var programs = Enumerable.Range(0, isCrowded ? Draw(1, 2) : Draw(1, 2, 4)).Select(_ => new Program(node, _key, random)).ToList();
+        var (all, areFaultsOver) = (programs.ToList(), false);
+        for (var second = 0; second < 60; second += 1 + random.Next(4)) time.After(TimeSpan.FromSeconds(second), Disturb);
+        time.After(TimeSpan.FromSeconds(60), EndFaults);
+        time.Run(async () =>
+        {
+            await ForEach(orders, atOnce: isCrowded ? orders : Draw(1, 4, 12), async number =>
+            {
+                await Task.Delay(TimeSpan.FromMilliseconds(isCrowded ? 3000 : random.Next(3000)), time);
+                var (payee, wasCalm) = (new Payee(TestBlocks.Bob, (ulong)number), areFaultsOver);
+                while (await Record.ExceptionAsync(() => Pay(number, payee)) is { } failure)
+                {
+                    Assert.True(failure is NodeException or PaymentException or OperationCanceledException, $"{failure}");
+                    if (failure is not PaymentException { Failure: PaymentFailure.Refused }) continue;
+                    Assert.False(wasCalm, $"an affordable order is refused: {failure.Message}");
+                    refused.Add(payee.Amount);
+                    return;
+                }
+            });
+            await Task.Delay(TimeSpan.FromSeconds(120), time);   // the last copies arrive, and nodes that were cut off pass them on
+        });
+        var paid = network.PaidTo(TestBlocks.Bob).ToList();
+        Assert.True(paid.Distinct().Count() == paid.Count, "an id is paid twice");
+        Assert.False(paid.Exists(refused.Contains), "a refused order is paid");
+        Assert.Equal(Amounts(orders).Except(refused), paid);
+        all.ForEach(program => program.Dispose());
+
+        T Draw<T>(params T[] choices) => choices[random.Next(choices.Length)];
+
+        async Task Pay(int number, Payee payee)
+        {
+            var payout = await Draw([.. programs]).Pay($"{number}", payee);
+            Assert.Contains(payee.Amount, network.PaidTo(TestBlocks.Bob));
+            if (payout.Receipt is not null) network.AssertReceipt(payout);
+        }
+
+        // The first node stays current.
+        void Disturb()
+        {
+            var (other, at) = (network.Nodes[random.Next(1, network.Nodes.Count)], random.Next(programs.Count));
+            other.SealAlone();
+            if (random.Next(2) == 0) other.Suffer(Draw([.. Enum.GetValues<NodeFault>(), NodeFault.CutOff, NodeFault.None]));
+            if (random.Next(2) == 0) other.AcceptRivals(_key.Address);
+            if (random.Next(6) > 0) return;
+            var killed = programs[at];
+            all.Add(programs[at] = new Program(node, _key, random));
+            killed.Kill();
+        }
+
+        void EndFaults()
+        {
+            (network.Balancer.Failures, network.Balancer.Repeats, network.Balancer.Delays, areFaultsOver) = (0, 0, 0, true);
+            foreach (var one in network.Nodes) one.Suffer(NodeFault.None);
+        }
     }
 
     /// <summary>A wallet whose calls all end when its program is killed.</summary>

@@ -20,6 +20,7 @@ internal sealed class LaggingNetwork
     private readonly Dictionary<Hash256, (Transaction Transaction, int Height)> _confirmed = [];
     private readonly Dictionary<OutPoint, int> _spentAt = [];
     private readonly Dictionary<PayerClaim, HashSet<Hash256>> _claimants = [];
+    private readonly Dictionary<int, Block> _blocks = [];
     private int _height = 1;
 
     /// <param name="random">Decides the faults and the delays.</param>
@@ -55,8 +56,14 @@ internal sealed class LaggingNetwork
     /// <summary>The transactions that were submitted although an accepted one spends the same coin.</summary>
     public int Rivals { get; private set; }
 
-    /// <summary>How often the coins of an address were read.</summary>
-    public int CoinReads { get; private set; }
+    /// <summary>The last word of each request's route, such as "available" or "batch"; "transaction" for a question about one.</summary>
+    public List<string> Requests { get; } = [];
+
+    /// <summary>The status with which nodes refuse every batch; null if they take batches.</summary>
+    public int? BatchRefusal { get; init; }
+
+    /// <summary>Changes the blocks that nodes send.</summary>
+    public Func<Block, Block> AlterBlock { get; init; } = block => block;
 
     /// <summary>Runs when a transaction arrives at a node.</summary>
     public Action<Transaction>? OnSubmission { get; set; }
@@ -72,6 +79,27 @@ internal sealed class LaggingNetwork
     /// <summary>Returns the amounts of all outputs in blocks that have paid an address.</summary>
     public IEnumerable<ulong> PaidTo(Hash256 address) => _confirmed.Values.SelectMany(one => one.Transaction.Outputs)
         .Where(output => output.Address == address).Select(output => output.Amount).Order();
+
+    /// <summary>Asserts that a payout has the receipt that a node gives.</summary>
+    public void AssertReceipt(Payout payout) => Assert.Equal(
+        JsonSerializer.Serialize(ReceiptOf(payout.Parts[0].Transaction.Id), ApiJson.Default.Receipt),
+        JsonSerializer.Serialize(payout.Receipt, ApiJson.Default.Receipt));
+
+    private Receipt ReceiptOf(Hash256 txid)
+    {
+        var (transaction, height) = _confirmed[txid];
+        var txids = _blocks[height].Transactions.Select(one => one.Id).ToList();
+        string[] path = [.. MerklePath.Of(txids, txids.IndexOf(txid)).Select(hash => $"{hash}")];
+        return new("", Hex(transaction.Bytes), txids.IndexOf(txid), path, [Hex(_blocks[height].Bytes[..BlockHeader.Length])], height, [])
+        {
+            Source = Hex(_confirmed[transaction.Inputs[0].Spends.TxId].Transaction.Bytes),
+        };
+
+        static string Hex(ReadOnlyMemory<byte> bytes) => Convert.ToHexStringLower(bytes.Span);
+    }
+
+    private static HttpResponseMessage Bytes(ReadOnlyMemory<byte> bytes) =>
+        new() { Content = new ReadOnlyMemoryContent(bytes) { Headers = { ContentType = new("application/octet-stream") } } };
 
     private static IEnumerable<OutPoint> InputsOf(Transaction transaction) => transaction.Inputs.Select(input => input.Spends);
 
@@ -111,6 +139,12 @@ internal sealed class LaggingNetwork
         {
             _confirmed.Add(transaction.Id, (transaction, height));
             foreach (var input in InputsOf(transaction)) _spentAt.Add(input, height);
+        }
+
+        if (sealer.Pool.Count > 0)
+        {
+            var header = TestBlocks.Genesis.Header with { MerkleRoot = MerkleRoot.Compute([.. sealer.Pool.Keys], out _) };
+            _blocks[height] = Block.Create(header, TestBlocks.Genesis.Certificate, [.. sealer.Pool.Values]);
         }
 
         sealer.Reach(height);
@@ -166,19 +200,22 @@ internal sealed class LaggingNetwork
             }
         }
 
-        public HttpResponseMessage Answer(string[] path, Transaction? submitted)
+        public HttpResponseMessage Answer(string[] path, Transaction[] submitted)
         {
+            network.Requests.Add(path switch { ["addresses", _, var list, ..] => list, [_, { Length: 64 }] => "transaction", _ => path[^1] });
             var answer = (submitted, Fault) switch
             {
-                (null, _) => Get(path),
+                ([], _) => Get(path),
                 (_, NodeFault.FullDisk) => Problem(503, "the database accepts no writes"),
                 (_, NodeFault.OtherTokens) => Problem(403, "this needs the right to pay"),
-                _ => Submit(submitted),
+                _ => path is [_, "batch"] ? SubmitAll(submitted) : Submit(submitted[0]),
             };
             if (answer.StatusCode == HttpStatusCode.ServiceUnavailable) answer.Headers.RetryAfter = new(TimeSpan.FromSeconds(2));
             if (Fault == NodeFault.KnowsCutOff) answer.Headers.Add("Bloom-Behind", "0");
             return answer;
         }
+
+        public bool IsFinal(Hash256 txid) => Find(txid) is { } known && BlockOf(known)?.IsFinal() == true;
 
         public void Reach(int height)
         {
@@ -199,6 +236,18 @@ internal sealed class LaggingNetwork
         {
             foreach (var txid in Pool.Keys.Except(_sealedAlone).ToList()) Pool.Remove(txid);
             _relayed.Clear();
+        }
+
+        private HttpResponseMessage SubmitAll(Transaction[] transactions)
+        {
+            if (network.BatchRefusal is { } status) return status == 413 ? new((HttpStatusCode)status) : Problem(status, "no batches");
+            var results = Array.ConvertAll(transactions, transaction =>
+            {
+                var outcome = Judge(transaction)?.Outcome ?? "Accepted";
+                Submit(transaction).Dispose();
+                return new SubmissionFacts($"{transaction.Id}", outcome, null, null);
+            });
+            return Json(new SubmittedListFacts(results), ApiJson.Default.SubmittedListFacts);
         }
 
         private HttpResponseMessage Submit(Transaction transaction)
@@ -246,13 +295,11 @@ internal sealed class LaggingNetwork
                     Json(new ClaimsFacts(address, FindClaims(address, names)), ApiJson.Default.ClaimsFacts),
                 ["transactions", _] when known is not null => Json(
                     new FoundTransactionFacts(new($"{known.Id}", 0, false, [], [], 0, 0), block), ApiJson.Default.FoundTransactionFacts),
-                ["transactions", _, "raw"] when known is not null => new()
-                {
-                    Content = new ReadOnlyMemoryContent(known.Bytes) { Headers = { ContentType = new("application/octet-stream") } },
-                },
-                ["transactions", _, "receipt"] when block?.IsFinal() == true =>
-                    Json(new Receipt("", $"{known!.Id}", 0, [], [], block.Height, []), ApiJson.Default.Receipt),
-                ["transactions", ..] => Problem(404, "the node does not have this"),
+                ["transactions", _, "raw"] when known is not null => Bytes(known.Bytes),
+                ["transactions", _, "receipt"] when block?.IsFinal() == true => Json(network.ReceiptOf(known!.Id), ApiJson.Default.Receipt),
+                ["blocks", var hash, "raw"] when Convert.ToInt32(hash[^8..], 16) is var height && height <= _height =>
+                    Bytes(network.AlterBlock(network._blocks[height]).Bytes),
+                ["transactions" or "blocks", ..] => Problem(404, "the node does not have this"),
                 _ => throw new InvalidOperationException($"{string.Join('/', path)} is not expected"),
             };
         }
@@ -311,7 +358,6 @@ internal sealed class LaggingNetwork
 
         private AvailableFacts ListCoins(Hash256 address)
         {
-            network.CoinReads++;
             var spent = Pool.Values.SelectMany(InputsOf).ToHashSet();
             var coins = (
                 from maker in network._confirmed.Values.Where(one => one.Height <= _height).Select(one => one.Transaction)

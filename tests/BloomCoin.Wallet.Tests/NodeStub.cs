@@ -30,6 +30,11 @@ internal abstract class NodeStub : IWalletNode
     public virtual Task<(string Name, string Genesis)> GetNetwork(CancellationToken cancellation) =>
         Task.FromResult(("model", TestBlocks.Genesis.Hash.ToString()));
 
+    public Task<NodeAnswer<HashSet<Hash256>>> SubmitAll(Transaction[] transactions, CancellationToken cancellation) =>
+        throw new NodeException("a batch needs the right to pay") { Status = HttpStatusCode.Forbidden };
+
+    public Task<Block?> ReadBlock(Hash256 hash, CancellationToken cancellation) => throw new NotSupportedException();
+
     public virtual Task CheckRightToPay(CancellationToken cancellation) => Task.CompletedTask;
 
     public virtual Task<KnownTransaction?> Find(Hash256 txid, CancellationToken cancellation) => throw new NotSupportedException();

@@ -1,3 +1,4 @@
+using BloomCoin.Chain;
 using BloomCoin.Keys;
 using static BloomCoin.Wallet.Tests.Searches;
 
@@ -117,7 +118,35 @@ public sealed class SeveralNodesTests : IDisposable
         using var wallet = new BloomWallet(node, _key) { Random = new Random(1) };
         time.Run(() => ForEach(100, atOnce: 100, number => wallet.Pay($"{number}", new Payee(TestBlocks.Bob, (ulong)number))));
         Assert.Equal(Amounts(100), network.PaidTo(TestBlocks.Bob));
-        Assert.InRange(network.CoinReads, 1, 4);
+        Assert.InRange(network.Requests.Count(route => route == "available"), 1, 4);
+    }
+
+    [Theory, InlineData(null), InlineData(403), InlineData(413)]   // a node without a token, and a proxy, refuse batches
+    public void Many_calls_at_once_share_their_requests_and_get_the_receipts_that_the_node_would_give(int? batchRefusal)
+    {
+        var (time, orders) = (new SimulatedTime(), 400);
+        var network = new LaggingNetwork(new(1), time, _key.Address, Enumerable.Repeat(Coin, 900), nodes: 1) { BatchRefusal = batchRefusal };
+        PayAtOnce(network, time, orders);
+        var requests = network.Requests.CountBy(route => route).ToDictionary();
+        Assert.InRange(requests["batch"], 1, batchRefusal is null ? orders / 20 : 2);
+        if (batchRefusal is not null) requests.Remove("transactions");
+        Assert.All(["transactions", "transaction", "claims", "receipt"], route => Assert.InRange(requests.GetValueOrDefault(route), 0, orders / 8));
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public void No_receipt_is_made_from_a_block_that_the_receipt_of_the_node_does_not_prove(bool keepsHeader)
+    {
+        var time = new SimulatedTime();
+        var network = new LaggingNetwork(new(1), time, _key.Address, Enumerable.Repeat(Coin, 100), nodes: 1) { AlterBlock = Reverse };
+        PayAtOnce(network, time, orders: 40);
+        Assert.Contains("raw", network.Requests);
+
+        Block Reverse(Block block)
+        {
+            List<Transaction> reversed = [.. block.Transactions.Reverse()];
+            var root = keepsHeader ? block.Header.MerkleRoot : MerkleRoot.Compute([.. reversed.Select(one => one.Id)], out _);
+            return Block.Create(block.Header with { MerkleRoot = root }, block.Certificate, reversed);
+        }
     }
 
     [Fact]
@@ -154,6 +183,16 @@ public sealed class SeveralNodesTests : IDisposable
                 // 429 and 503 must not end a call
             }
         }
+    }
+
+    private void PayAtOnce(LaggingNetwork network, SimulatedTime time, int orders)
+    {
+        using var node = network.Connect();
+        using var wallet = new BloomWallet(node, _key) { Random = new Random(1) };
+        network.Balancer.Waits = true;
+        time.Run(() => ForEach(orders, atOnce: orders, async number =>
+            network.AssertReceipt(await wallet.Pay($"{number}", new Payee(TestBlocks.Bob, (ulong)number)))));
+        Assert.Equal(Amounts(orders), network.PaidTo(TestBlocks.Bob));
     }
 
     private LaggingNetwork Create(Random random, SimulatedTime time, bool losesPayments) =>

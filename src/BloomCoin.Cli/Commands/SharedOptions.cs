@@ -144,3 +144,17 @@ public static class DurationParser
         return duration > TimeSpan.Zero && duration <= Most;
     }
 }
+
+/// <summary>An option that names a file. An empty name, as from a variable that is not set, is refused.</summary>
+internal abstract class FileOption : Option<string?>
+{
+    protected FileOption(string name, string description)
+        : base(name)
+    {
+        (Description, HelpName) = (description, "FILE");
+        Validators.Add(result =>
+        {
+            if (result.Tokens is [{ Value: "" }]) result.AddError($"{name} needs a file");
+        });
+    }
+}

@@ -422,7 +422,8 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
     /// A signature without a label shows its owner even if the node has lost the input. A signer's key may sign for any address.
     /// </remarks>
     private IEnumerable<PaymentNews> PaymentsIn(Transaction transaction, Hash256? payer, PaymentState state) =>
-        Pays(transaction) && !(IsLabelled(transaction) ? payer == address : SignatureCheck.Verifies(new InputSignature(transaction, 0, address)))
+        Pays(transaction)
+        && !(IsLabelled(transaction) ? payer == address : SignatureCheck.Verifies(new InputSignature(transaction, 0, address)))
             ? PaymentsIn(transaction.Id, transaction.Outputs, state)
             : [];
 

@@ -18,7 +18,8 @@ public interface ISealerClient
     Task<bool?> PermitFirstStart(CancellationToken cancellation = default);
 
     /// <summary>
-    /// Lets a sealer that waits stop waiting for one node, which its condition names. Final blocks that exist only on that node can be undone.
+    /// Lets a sealer that waits stop waiting for one node, which its condition names. Final blocks that exist only on that node can be
+    /// undone.
     /// </summary>
     Task<LostReport> DeclareLost(string node, CancellationToken cancellation = default);
 

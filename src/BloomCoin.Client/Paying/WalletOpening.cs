@@ -78,6 +78,13 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
         };
     }
 
+    public async Task<NodeAnswer<HashSet<Hash256>>> SubmitAll(Transaction[] transactions, CancellationToken cancellation)
+    {
+        var batch = TransactionBatch.Of([.. transactions.Select(one => one.Bytes)]);
+        var report = await WithRightToPay(node.Transactions.Submit(batch, cancellation));
+        return new([.. transactions.Zip(report.Verdicts).Where(one => one.Second.IsHeld()).Select(one => one.First.Id)]);
+    }
+
     public async Task<KnownTransaction?> Find(Hash256 txid, CancellationToken cancellation) =>
         await ReadPending(txid, cancellation) is not null ? new(Block: null)
         : await Translate(node.Chain.FindTransaction(txid, cancellation)) is { } found
@@ -105,6 +112,9 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
         if (await ReadPending(txid, cancellation) is { } pending) return pending;
         return (await Translate(node.Chain.FindTransaction(txid, cancellation)))?.Parse();
     }
+
+    public async Task<Block?> ReadBlock(Hash256 hash, CancellationToken cancellation) =>
+        (await Translate(node.Chain.FindBlock(hash, cancellation)))?.Parse();
 
     public async Task<Hash256?> FindFirstPayment(
         Hash256 payer, Hash256 payee, int fromHeight, int toHeight, CancellationToken cancellation)

@@ -1,5 +1,6 @@
 using BloomCoin.Chain;
 using BloomCoin.Keys;
+using BloomCoin.Wallet.Sharing;
 
 namespace BloomCoin.Wallet.Paying;
 
@@ -9,15 +10,29 @@ internal sealed class Claims(IWalletNode node, Hash256 payer)
     /// <summary>The most names of one look-up. The request has one more, for a record of a predecessor.</summary>
     public const int MaxNames = Mark.MaxLookedUp - 1;
 
+    /// <summary>The most names of a look-up that may share a request: that of one part, and the record's.</summary>
+    private const int FewNames = 2;
+
     private readonly Predecessors _predecessors = new(node, payer);
+    private readonly SharedWaits _waits = new();
+
+    private readonly Gathering<UInt128[], IReadOnlyList<ClaimFacts>> _lookUps = new(
+        Mark.MaxLookedUp / FewNames,
+        (names, cancellation) => node.FindClaims(payer, names, cancellation),
+        async all => [.. Enumerable.Repeat(await node.FindClaims(payer, [.. all.SelectMany(names => names).Distinct()], default), all.Length)]);
 
     /// <summary>Returns the claim of each name, from one node; null for a name that has none.</summary>
     public async Task<NodeAnswer<Claim?[]>> Find(UInt128[] names, Rounds rounds, CancellationToken cancellation)
     {
         var (answer, claims) = await _predecessors.LookUp(
-            names, all => node.FindClaims(payer, all, cancellation), found => found.Value, rounds, cancellation);
+            names, all => all.Length <= FewNames ? _lookUps.Ask(all, cancellation) : node.FindClaims(payer, all, cancellation),
+            found => found.Value, rounds, cancellation);
         return new(claims, answer.WhyBehind);
     }
+
+    /// <summary>Waits a moment for the transaction that claims a name, and returns its block if it is final by then.</summary>
+    public Task<BlockPlaceFacts?> AwaitFinal(Hash256 txid, UInt128 name, Rounds rounds, CancellationToken cancellation) =>
+        _waits.AwaitFinal(txid, async () => (await rounds.AskAny(() => Find([name], rounds, cancellation))).Value[0], rounds, cancellation);
 
     /// <summary>Returns the payer's funds, and the claims of some names from the same answer.</summary>
     public Task<(NodeAnswer<AvailableFacts> Funds, Claim?[] Claims)> FindWithFunds(

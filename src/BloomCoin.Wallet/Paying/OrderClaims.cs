@@ -104,8 +104,13 @@ internal sealed class OrderClaims(Claims claims, string id, JournaledOrder? jour
     /// <summary>Waits a moment until a transaction is final. If it has a claim here, the node's answer saves a look-up.</summary>
     public async Task<Outcome> Await(Hash256 txid)
     {
-        if (await rounds.AwaitFinal(txid, cancellation) is not { } block) return Outcome.Waiting;
-        if (_parts.FindIndex(claim => claim?.Txid == txid && !claim.IsFinal) is not (>= 0 and var number)) return Outcome.Waiting;
+        if (_parts.FindIndex(claim => claim?.Txid == txid && !claim.IsFinal) is not (>= 0 and var number))
+        {
+            await rounds.AwaitFinal(txid, cancellation);
+            return Outcome.Waiting;
+        }
+
+        if (await claims.AwaitFinal(txid, Marks.NameOf(id, number), rounds, cancellation) is not { } block) return Outcome.Waiting;
         _parts[number] = _parts[number]! with { Block = block };
         return Outcome.Advanced;
     }

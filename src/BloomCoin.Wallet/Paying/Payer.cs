@@ -1,4 +1,5 @@
 using BloomCoin.Chain;
+using BloomCoin.Wallet.Sharing;
 using BloomCoin.Wallet.Signing;
 
 namespace BloomCoin.Wallet.Paying;
@@ -12,6 +13,10 @@ namespace BloomCoin.Wallet.Paying;
 /// <param name="Random">The source of all chance. It must be thread-safe.</param>
 internal sealed record Payer(IWalletNode Node, Keyring Key, Claims Claims, Coins Coins, TimeProvider Time, Random Random)
 {
+    public SharedSubmissions Submissions { get; } = new(Node);
+
+    public SharedReceipts Receipts { get; } = new(Node, Key.Address);
+
     /// <summary>The name and the genesis hash of the node's network; null until a node has answered.</summary>
     public Tuple<string, string>? Network { get; set; }
 

@@ -252,7 +252,7 @@ internal sealed class Sender(Payer payer, WalletOrder order, Rounds rounds, Canc
     {
         try
         {
-            var answer = await payer.Node.Submit(sent.Signed, cancellation);
+            var answer = await payer.Submissions.Submit(sent.Signed, cancellation);
             sent.MayBeHeld = true;
             return new(null, answer.WhyBehind);
         }

@@ -6,41 +6,56 @@ using BloomCoin.Wallet;
 
 namespace BloomCoin.Benchmarks.Payments;
 
-/// <summary>Pays orders of one key over HTTP, 100 at a time, until each has its receipt.</summary>
+/// <summary>Keeps a number of calls of one address in progress. Each pays an order, and waits for its receipt.</summary>
 internal static class OneKeyLoad
 {
-    public const int AtOnce = 100;
+    /// <summary>Takes the node, its token and the key file, and then the last arguments of <see cref="Measure"/>.</summary>
+    public delegate Task<double> Run(Uri node, string token, string keyFile, int programs, int calls, TimeSpan from, TimeSpan until);
 
-    /// <summary>Takes the node, its token, the key file and the numbers of orders and programs. Returns the orders a second.</summary>
-    public delegate Task<double> Run(Uri node, string token, string keyFile, int orders, int programs);
-
-    /// <summary>Returns <see cref="Measure"/> with the libraries of another release.</summary>
+    /// <summary>Returns a load over HTTP with the libraries of another release.</summary>
     /// <param name="folder">The folder with that release's BloomCoin.Wallet.dll.</param>
     public static Run WithLibrariesIn(string folder) =>
         new ReleaseContext(Path.GetFullPath(folder)).LoadFromAssemblyPath(typeof(OneKeyLoad).Assembly.Location)
-            .GetType(typeof(OneKeyLoad).FullName!)!.GetMethod(nameof(Measure))!.CreateDelegate<Run>();
+            .GetType(typeof(OneKeyLoad).FullName!)!.GetMethod(nameof(MeasureKeyFile))!.CreateDelegate<Run>();
 
     /// <inheritdoc cref="Run"/>
-    /// <remarks>Each program is a wallet with its own connections. The programs share only the key.</remarks>
-    public static async Task<double> Measure(Uri node, string token, string keyFile, int orders, int programs)
+    public static async Task<double> MeasureKeyFile(
+        Uri node, string token, string keyFile, int programs, int calls, TimeSpan from, TimeSpan until)
     {
         using var key = KeyFile.Read(keyFile).Key!;
+        var apis = Enumerable.Range(0, programs).Select(_ => new NodeApi(node, token, TimeProvider.System)).ToList();
+        var wallets = apis.ConvertAll(api => new BloomWallet(api, key));
+        var rate = await Measure(wallets, calls, from, until);
+        wallets.ForEach(wallet => wallet.Dispose());
+        apis.ForEach(api => api.Dispose());
+        return rate;
+    }
+
+    /// <summary>Returns the orders a second between two times after the start.</summary>
+    /// <remarks>An order counts with the share of its duration that lies between them, because orders end together, block by block.</remarks>
+    /// <param name="programs">The wallets, which share only the address.</param>
+    /// <param name="calls">The calls of all programs together.</param>
+    /// <param name="from">When the measurement begins.</param>
+    /// <param name="until">When the measurement ends. No call begins after that.</param>
+    public static async Task<double> Measure(List<BloomWallet> programs, int calls, TimeSpan from, TimeSpan until)
+    {
         using var supplier = PrivateKey.Generate();
         var watch = Stopwatch.StartNew();
-        await Task.WhenAll(Enumerable.Range(0, programs).Select(Pay));
-        return orders / watch.Elapsed.TotalSeconds;
+        return (await Task.WhenAll(Enumerable.Range(0, calls).Select(Repeat))).Sum() / (until - from).TotalSeconds;
 
-        async Task Pay(int program)
+        async Task<double> Repeat(int call)
         {
-            using var api = new NodeApi(node, token, TimeProvider.System);
-            using var wallet = new BloomWallet(api, key);
-            var share = Enumerable.Range(0, orders).Where(number => number % programs == program);
-            var options = new ParallelOptions { MaxDegreeOfParallelism = AtOnce / programs };
-            await Parallel.ForEachAsync(share, options, async (number, cancellation) =>
+            var orders = 0.0;
+            for (var (number, begun) = (0, TimeSpan.Zero); begun < until; number++)
             {
-                var payout = await wallet.Pay($"{supplier.Address} {number}", new Payee(supplier.Address, 1000), cancellation);
+                var payout = await programs[call % programs.Count].Pay($"{supplier.Address} {call} {number}", new Payee(supplier.Address, 1000));
                 if (payout.Receipt is null) throw new InvalidOperationException(payout.Parts[0].WhyNoReceipt);
-            });
+                var ended = watch.Elapsed;
+                orders += Math.Max(0, Math.Min(ended.Ticks, until.Ticks) - Math.Max(begun.Ticks, from.Ticks)) / (double)(ended - begun).Ticks;
+                begun = ended;
+            }
+
+            return orders;
         }
     }
 

@@ -1,90 +1,203 @@
 using System.Diagnostics;
+using BloomCoin.Api;
 using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Keys;
+using BloomCoin.Testing;
 using BloomCoin.Wallet;
 
 namespace BloomCoin.Benchmarks.Payments;
 
-/// <summary>Measures what one key can pay until it is final, at one sealer.</summary>
+/// <summary>Measures what one address can pay until it is final, at one sealer. Each figure is the median of three turns.</summary>
 /// <remarks>
-/// BLOOM_BENCH_PARTS selects "http", with fast blocks, or "orleans", with blocks of 2 s. BLOOM_BENCH_BASELINE names the BloomCoin.Node.dll
-/// of an earlier release, whose wallet then pays at the same node. The baseline of joining is an order with a fixed fee, for which the
-/// wallet joins 999 coins at a time, as 0.5.0 did.
+/// BLOOM_BENCH_PARTS selects rows by their titles, such as "one coin", "1000 calls, http" or "large". BLOOM_BENCH_BASELINE names the
+/// BloomCoin.Node.dll of an earlier release, whose wallet is then the baseline with many coins, over HTTP at the same node.
 /// </remarks>
-internal static class WalletBenchmark
+internal sealed class WalletBenchmark(Deployment network, NodeApi api, BloomWallet bank)
 {
     private const ulong Coin = Constants.UnitsPerBloom;
 
-    private static readonly int Orders = Sizes.Limit(200, 2), Payees = Sizes.Payments(2000), SmallCoins = Sizes.Coins(60_000);
+    private const int ManyCoins = 200;
+
+    private static readonly int Payees = Sizes.Payments(2000), SmallCoins = Sizes.Coins(60_000), Batched = Sizes.Payments(15_000);
+
+    private static readonly Load[] OneCoin =
+    [
+        .. from overOrleans in (bool[])[false, true]
+           from shape in ((int Programs, int Threshold)[])[(1, 1), (4, 1), (1, 2)]
+           select new Load("one coin", overOrleans, shape.Programs, shape.Threshold, Sizes.Limit(100, 10)),
+    ];
+
+    private static readonly Load[] ManyCalls =
+        [.. OneCoin.Where(load => load.Programs == 1).Select(load => load with { Part = "1000 calls", Calls = Sizes.Limit(1000, 20) })];
+
+    /// <summary>A load is measured in the last two of its first five seconds. A baseline with many coins needs no such start.</summary>
+    private static readonly TimeSpan Start = Sizes.Seconds(3), End = Start + Sizes.Seconds(2), BaselineStart = Sizes.Seconds(1);
+
+    private readonly OneKeyLoad.Run? _release = Environment.GetEnvironmentVariable("BLOOM_BENCH_BASELINE") is { } program
+        ? OneKeyLoad.WithLibrariesIn(Path.GetDirectoryName(Path.GetFullPath(program))!)
+        : null;
 
     public static async Task Run()
     {
-        if (RowFilter.HasPart("http")) await OverHttp();
-        if (RowFilter.HasPart("orleans")) await ThroughOrleans();
-    }
-
-    private static async Task OverHttp()
-    {
-        await using var network = await Deployment.OnSqlite(new(Sealers: 1, MinBlockTimeMs: 200));
-        var node = new Uri(network.Entries[0].Api(""), "/");
-        var baseline = Environment.GetEnvironmentVariable("BLOOM_BENCH_BASELINE") is { } program
-            ? OneKeyLoad.WithLibrariesIn(Path.GetDirectoryName(Path.GetFullPath(program))!)
-            : null;
-        using var api = new NodeApi(node, Deployment.Token, TimeProvider.System);
-        using var funding = new BloomWallet(api, network.Payers.Treasury);
-        var orders = Sizes.Limit(400, 2);
-        await Compare(programs: 1, coins: 200, Sizes.Limit(2 * OneKeyLoad.AtOnce, 1));   // compiles the node and both wallets
-        Console.WriteLine($"| programs | coins | orders a second, of {orders} with {OneKeyLoad.AtOnce} at a time | baseline | ratio |");
-        Console.WriteLine("|---|---|---|---|---|");
-        foreach (var (programs, coins) in Sizes.Cases((1, 1), (1, 200), (1, Sizes.Coins(30_000)), (4, 1), (4, 200)))
+        Load[] oneCoin = Select(OneCoin), manyCalls = Select(ManyCalls);
+        if (oneCoin.Length + manyCalls.Length > 0)
         {
-            var (rate, former) = await Compare(programs, coins, orders);
-            Console.WriteLine($"| {programs} | {coins} | {rate:0} | {former:0} | {rate / former:0.00} |");
-        }
-
-        Console.WriteLine();
-
-        // Each order turns one coin into one coin, so both wallets find the same number.
-        async Task<(double Rate, double? Baseline)> Compare(int programs, int coins, int count)
-        {
+            await using var network = await Deployment.OnSqlite(new(Sealers: 1, MinBlockTimeMs: 200));
+            using var api = new NodeApi(new Uri(network.Entries[0].Api(""), "/"), Deployment.Token, TimeProvider.System);
             using var key = PrivateKey.Generate();
-            var file = Path.Combine(Path.GetDirectoryName(network.NetworkFile)!, $"{key.Address}.key");
-            KeyFile.Create(file, key);
-            await funding.Pay($"{key.Address}", new WalletOrder(Enumerable.Repeat(new Payee(key.Address, Coin), coins)));
-            double? former = baseline is null ? null : await baseline(node, Deployment.Token, file, count, programs);
-            return (await OneKeyLoad.Measure(node, Deployment.Token, file, count, programs), former);
+            using var bank = new BloomWallet(api, key);
+            if (manyCalls.Length > 0) await network.DivideCoins(Batched);
+            var benchmark = new WalletBenchmark(network, api, bank);
+            await benchmark.Prepare(key.Address);
+            await benchmark.Compare(oneCoin, $"{ManyCoins} coins", benchmark.MeasureManyCoins);
+            await benchmark.Compare(manyCalls, "signed batches", benchmark.MeasureBatches);
         }
+
+        if (RowFilter.HasPart("large")) await MeasureLargeOrders();
+
+        static Load[] Select(Load[] loads) => Array.FindAll(Sizes.Cases(loads), load => RowFilter.HasPart(load.Title));
     }
 
-    private static async Task ThroughOrleans()
+    private static double Median(IEnumerable<double> turns) => turns.Order().ElementAt(Sizes.Runs(3) / 2);
+
+    /// <summary>The baseline of joining is an order with a fixed fee, for which the wallet joins 999 coins at a time.</summary>
+    private static async Task MeasureLargeOrders()
     {
         await using var network = await Deployment.OnSqlite(new(Sealers: 1));
         var (node, treasury) = (await network.Entries[0].Client(), network.Payers.Treasury);
         using var supplier = PrivateKey.Generate();
         var small = new Payee(supplier.Address, 1000);
-        var single = Enumerable.Repeat(new WalletOrder(small), Orders).ToList();
-        Console.WriteLine("| load | result |\n|---|---|");
-        foreach (var coins in Sizes.Cases(1, Orders))
-            Console.WriteLine($"| {Orders} orders, coins: {coins} | {Orders / await Time(coins, single):0} payees a second |");
-        var forMany = await Time(coins: 1, [new(Enumerable.Repeat(small, Payees))]);
-        Console.WriteLine($"| 1 order for {Payees} | {Payees / forMany:0} payees a second |");
+        Console.WriteLine("| large order, over Orleans with blocks of 2 s | result |\n|---|---|");
+        Console.WriteLine($"| for {Payees} payees | {Payees / await Time(coins: 1, new(Enumerable.Repeat(small, Payees))):0} payees a second |");
 
         var large = new WalletOrder(small with { Amount = (ulong)(SmallCoins - 100) * Coin });
-        var parallel = await Time(SmallCoins, [large]);
-        var chained = await Time(SmallCoins, [large with { Fee = PaymentFee.Fixed(Payment.MaxLength) }]);
+        var parallel = await Time(SmallCoins, large);
+        var chained = await Time(SmallCoins, large with { Fee = PaymentFee.Fixed(Payment.MaxLength) });
         Console.WriteLine($"| {SmallCoins} coins | {parallel:0.0} s; with large joins {chained:0.0} s; ratio {chained / parallel:0.0} |");
 
-        // Returns the seconds in which a new key with some coins pays all orders at once.
-        async Task<double> Time(int coins, List<WalletOrder> orders)
+        // Returns the seconds in which a new key with some coins pays an order.
+        async Task<double> Time(int coins, WalletOrder order)
         {
             using var key = PrivateKey.Generate();
             using var funding = node.OpenWallet(treasury);
             await funding.Pay($"{key.Address}", new WalletOrder(Enumerable.Repeat(new Payee(key.Address, Coin), coins)));
             using var wallet = node.OpenWallet(key);
             var watch = Stopwatch.StartNew();
-            await Task.WhenAll(orders.Select((order, number) => wallet.Pay($"{number}", order)));
+            await wallet.Pay("large", order);
             return watch.Elapsed.TotalSeconds;
         }
+    }
+
+    /// <summary>Gives the bank a coin that the signed batches do not use, and lets the network adopt the rule of signers.</summary>
+    private async Task Prepare(Hash256 address)
+    {
+        var genesis = network.Payers.Network.GenesisTransaction!;
+        var last = new OutPoint(genesis.Id, (uint)genesis.Outputs.Count - 1);
+        var gift = Transaction.Create([new(last, default)], [new(genesis.Outputs[^1].Amount - Payers.Fee, address)]);
+        await api.Submit(network.Payers.Treasury.Sign(gift), default);
+        var change = new NetworkChangeFacts { Signers = true };
+        await api.Post("proposals", change, ApiJson.Default.NetworkChangeFacts, ApiJson.Default.ProposalFacts, default);
+        await Eventually.True("the network has the rule of signers", async () => (await ReadFunds(address)).CanSetSigners == true);
+    }
+
+    private async Task Compare(Load[] loads, string baseline, Func<Load, Task<double>> measureBaseline)
+    {
+        if (loads.Length == 0) return;
+        if (!Sizes.IsSmoke)
+        {
+            await Measure(loads[^1], coins: 1, Start, End);   // compiles the node and the wallets
+            await measureBaseline(loads[0]);
+        }
+
+        Console.WriteLine($"| load | orders a second | {baseline} | ratio | its range | coins after the load |\n|---|---|---|---|---|---|");
+        foreach (var load in loads)
+        {
+            var (turns, coins) = (new List<(double Rate, double Baseline)>(), "");
+            for (var left = Sizes.Runs(3); left > 0; left--)
+            {
+                var other = await measureBaseline(load);
+                turns.Add((await Measure(load, coins: 1, Start, End, left > 1 ? null : text => coins = text), other));
+            }
+
+            var ratios = turns.ConvertAll(turn => turn.Rate / turn.Baseline);
+            Console.WriteLine($"| {load.Title} | {Median(turns.Select(turn => turn.Rate)):0} | {Median(turns.Select(turn => turn.Baseline)):0} "
+                + $"| {Median(ratios):0.00} | {ratios.Min():0.00} to {ratios.Max():0.00} | {coins} |");
+        }
+
+        Console.WriteLine();
+    }
+
+    private async Task<double> MeasureManyCoins(Load load)
+    {
+        var end = BaselineStart + (End - Start);
+        if (_release is null) return await Measure(load, ManyCoins, BaselineStart, end);
+        using var key = PrivateKey.Generate();
+        var file = Path.Combine(Path.GetDirectoryName(network.NetworkFile)!, $"{key.Address}.key");
+        KeyFile.Create(file, key);
+        await Fund(key.Address, ManyCoins);
+        return await _release(api.Address, Deployment.Token, file, load.Programs, load.Calls, BaselineStart, end);
+    }
+
+    /// <summary>Returns the final payments a second of many owners. They have one input, and are signed before the clock runs.</summary>
+    private async Task<double> MeasureBatches(Load load)
+    {
+        var batches = new PaymentLoad(network, [.. network.Payers.Pay(Batched)], together: Sizes.Limit(500, 50))
+        {
+            LookEvery = TimeSpan.FromMilliseconds(20),
+        };
+        await batches.Run(connections: 4);
+        return Batched / batches.Duration.TotalSeconds;
+    }
+
+    /// <summary>Returns the rate of a new address. It has <paramref name="coins"/> coins for each signature that it needs.</summary>
+    private async Task<double> Measure(Load load, int coins, TimeSpan from, TimeSpan until, Action<string>? reportCoins = null)
+    {
+        var keys = Enumerable.Range(0, (2 * load.Threshold) - 1).Select(_ => PrivateKey.Generate()).ToList();
+        var address = keys[0].Address;
+        await Fund(address, coins * load.Threshold);
+        if (load.Threshold > 1)
+        {
+            using var first = new BloomWallet(api, keys[0]);
+            await first.ChangeSigners(new SignerSet(load.Threshold, keys.Select(key => key.PublicKey)), keys);
+        }
+
+        var client = load.OverOrleans ? await network.Entries[0].Client() : null;
+        var apis = Enumerable.Range(0, load.Programs).Select(_ => new NodeApi(api.Address, Deployment.Token, TimeProvider.System)).ToList();
+        var wallets = apis.ConvertAll(own => client?.OpenWallet(address, keys) ?? new BloomWallet(own, address, keys));
+        var rate = await OneKeyLoad.Measure(wallets, load.Calls, from, until);
+        reportCoins?.Invoke(await PayUntilCoinsStay(wallets, address));
+        foreach (var owned in (IDisposable[])[.. wallets, .. apis, .. keys]) owned.Dispose();
+        return rate;
+    }
+
+    /// <summary>Lets each program pay one order at a time while that makes the coins fewer, and describes the result.</summary>
+    private async Task<string> PayUntilCoinsStay(List<BloomWallet> wallets, Hash256 address)
+    {
+        var order = new WalletOrder(new Payee(network.Payers.Address, 1000));
+        var first = (await ReadFunds(address)).Outputs.Count;
+        for (var (orders, coins) = (0, first); ; orders += wallets.Count)
+        {
+            foreach (var (at, wallet) in wallets.Index()) await wallet.Pay($"after {orders + at}", order);
+            (var before, coins) = (coins, (await ReadFunds(address)).Outputs.Count);
+            if (coins >= before) return $"{first}, and {coins} after {orders} further orders";
+        }
+    }
+
+    private Task<Payout> Fund(Hash256 address, int coins) =>
+        bank.Pay($"{address}", new WalletOrder(Enumerable.Repeat(new Payee(address, 1000 * Coin / (ulong)coins), coins)));
+
+    private Task<AvailableFacts> ReadFunds(Hash256 address) =>
+        api.Get($"addresses/{address}/available", ApiJson.Default.AvailableFacts, default);
+
+    /// <param name="Part">The table.</param>
+    /// <param name="OverOrleans">Whether the wallets use one Orleans client, instead of HTTP connections of their own.</param>
+    /// <param name="Programs">The wallets that share the address.</param>
+    /// <param name="Threshold">The signatures that the address needs.</param>
+    /// <param name="Calls">The calls at once.</param>
+    private sealed record Load(string Part, bool OverOrleans, int Programs, int Threshold, int Calls)
+    {
+        public string Title => $"{Part}, {(OverOrleans ? "orleans" : "http")}, "
+            + (Threshold > 1 ? "two of three signers" : Programs > 1 ? "four programs" : "one program");
     }
 }

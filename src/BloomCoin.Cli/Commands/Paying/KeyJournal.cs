@@ -47,19 +47,9 @@ internal sealed class KeyJournal(FileJournal own, FileJournal former) : IPayment
 }
 
 /// <summary>--journal FILE</summary>
-internal sealed class JournalOption : Option<string?>
+internal sealed class JournalOption() : FileOption(
+    "--journal", "The file with the ids that were paid without marks. [default: the key file's name and .journal, if that exists]")
 {
-    public JournalOption()
-        : base("--journal")
-    {
-        Description = "The file with the ids that were paid without marks. [default: the key file's name and .journal, if that exists]";
-        HelpName = "FILE";
-        Validators.Add(result =>
-        {
-            if (result.Tokens is [{ Value: "" }]) result.AddError("--journal needs a file");
-        });
-    }
-
     /// <summary>Returns the named journal, or else that of a key file if it exists.</summary>
     public IPaymentJournal? Open(ParseResult parsed, string? keyFile) => parsed.GetValue(this) is { } named ? new FileJournal(named)
         : keyFile is not null && KeyJournal.Of(keyFile) is { IsNew: false } beside ? beside

@@ -7,19 +7,9 @@ using BloomCoin.Cli.Http;
 namespace BloomCoin.Cli.Commands.Signing;
 
 /// <summary>--draft FILE</summary>
-internal sealed class DraftOption : Option<string?>
+internal sealed class DraftOption() : FileOption(
+    "--draft", "Send nothing, and write the order into this file for bloom sign. It needs the payer's address, and no key.")
 {
-    public DraftOption()
-        : base("--draft")
-    {
-        Description = "Send nothing, and write the order into this file for bloom sign. It needs the payer's address, and no key.";
-        HelpName = "FILE";
-        Validators.Add(result =>
-        {
-            if (result.Tokens is [{ Value: "" }]) result.AddError("--draft needs a file");
-        });
-    }
-
     /// <summary>Runs a command with the wallet of an address or a key file. The key is not read, but its journal is.</summary>
     public static async Task<int> WithWallet(
         CommandContext context, NodeOption node, ParseResult parsed, JournalOption journal, string payer,

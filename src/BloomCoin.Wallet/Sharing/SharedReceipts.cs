@@ -1,0 +1,113 @@
+using BloomCoin.Chain;
+
+namespace BloomCoin.Wallet.Sharing;
+
+/// <summary>Makes the receipts of many transactions in one block from that block and one receipt of the node. Thread-safe.</summary>
+/// <remarks>
+/// A node reads the whole block for each receipt, although the receipts of a block have the same headers and votes. If anything is missing
+/// here, the call asks the node for its own receipt.
+/// </remarks>
+internal sealed class SharedReceipts(IWalletNode node, Hash256 payer)
+{
+    /// <summary>How many blocks are remembered. They usually have the sources of the next payments.</summary>
+    private const int MostBlocks = 16;
+
+    /// <summary>A block is read only if the wallet needs at least one of this many transactions.</summary>
+    private const int LeastShare = 32;
+
+    /// <summary>The last blocks by their hashes, oldest first. Also the lock of their fields.</summary>
+    private readonly OrderedDictionary<string, Wanted> _blocks = [];
+
+    /// <summary>Returns the receipt of a final transaction. If there is none, the refusal says why.</summary>
+    public async Task<Receipt> Get(PayoutPart part, CancellationToken cancellation) =>
+        await TryMake(part.Transaction, part.Block!.Hash, cancellation) ?? await node.GetReceipt(part.Transaction.Id, cancellation);
+
+    private static async Task<T?> OrNull<T>(Func<Task<T?>> ask)
+        where T : class
+    {
+        try
+        {
+            return await ask();
+        }
+        catch (NodeException)
+        {
+            return null;   // the request for the call's own receipt meets a failure that lasts, and reports it
+        }
+    }
+
+    private async Task<Receipt?> TryMake(Transaction transaction, string hash, CancellationToken cancellation)
+    {
+        Wanted? wanted;
+        lock (_blocks)
+        {
+            if (!_blocks.TryGetValue(hash, out wanted)) _blocks.Add(hash, wanted = new());
+            if (_blocks.Count > MostBlocks) _blocks.RemoveAt(0);
+            if (++wanted.Calls <= Gathering.MostAlone) return null;
+            wanted.Sample ??= OrNull<Receipt>(async () => await node.GetReceipt(transaction.Id, CancellationToken.None));
+        }
+
+        if (await wanted.Sample.WaitAsync(cancellation) is not { Path.Count: var levels } sample) return null;
+        lock (_blocks)
+        {
+            if (wanted.Tree is null && Math.Pow(2, levels) > LeastShare * wanted.Calls) return null;
+            wanted.Tree ??= OrNull(() => Read(hash, sample));
+        }
+
+        if (await wanted.Tree.WaitAsync(cancellation) is not { } tree || !tree.Places.TryGetValue(transaction.Id, out var index)) return null;
+        var parent = transaction.Inputs[0].Spends.TxId;
+        var source = FindSource(parent) ?? (await OrNull(() => node.Read(parent, cancellation)))?.Bytes.ToArray();
+        return source is null ? null : sample with
+        {
+            Transaction = Convert.ToHexStringLower(transaction.Bytes.Span),
+            Index = index,
+            Path = [.. tree.Levels.SkipLast(1).Select((level, up) => $"{level[Math.Min((index >> up) ^ 1, level.Length - 1)]}")],
+            Source = Convert.ToHexStringLower(source),
+        };
+    }
+
+    private byte[]? FindSource(Hash256 txid)
+    {
+        lock (_blocks)
+        {
+            return _blocks.Values.Select(block => block.Tree is { IsCompletedSuccessfully: true, Result: { } tree }
+                ? tree.Sources.GetValueOrDefault(txid)
+                : null).FirstOrDefault(bytes => bytes is not null);
+        }
+    }
+
+    /// <summary>Returns the tree of a block; null unless the first header of the receipt proves it.</summary>
+    private async Task<Tree?> Read(string hash, Receipt sample)
+    {
+        if (!Hash256.TryParse(hash, out var id) || await node.ReadBlock(id, CancellationToken.None) is not { } block) return null;
+        List<Hash256[]> levels = [[.. block.Transactions.Select(transaction => transaction.Id)]];
+        while (levels[^1].Length > 1) levels.Add([.. levels[^1].Chunk(2).Select(pair => MerkleRoot.Compute([pair[0], pair[^1]], out _))]);
+        var header = Convert.ToHexStringLower(block.Bytes.Span[..BlockHeader.Length]);
+        if (sample.Headers is not [var first, ..] || first != header || levels[^1] is not [var root] || root != block.Header.MerkleRoot)
+            return null;
+
+        var tree = new Tree(levels, [], []);
+        foreach (var (index, transaction) in block.Transactions.Index())
+        {
+            if (tree.Places.TryAdd(transaction.Id, index) && transaction.Outputs.Any(output => output.Address == payer))
+                tree.Sources.Add(transaction.Id, transaction.Bytes.ToArray());
+        }
+
+        return tree;
+    }
+
+    /// <summary>A block for which calls have wanted receipts.</summary>
+    private sealed class Wanted
+    {
+        public int Calls { get; set; }
+
+        /// <summary>The node's receipt for one of its transactions.</summary>
+        public Task<Receipt?>? Sample { get; set; }
+
+        public Task<Tree?>? Tree { get; set; }
+    }
+
+    /// <param name="Levels">The merkle tree, from the txids to the root.</param>
+    /// <param name="Places">The position of each transaction.</param>
+    /// <param name="Sources">The transactions that give the payer a coin.</param>
+    private sealed record Tree(List<Hash256[]> Levels, Dictionary<Hash256, int> Places, Dictionary<Hash256, byte[]> Sources);
+}
