@@ -40,6 +40,9 @@ public sealed record WalletOrder
     /// <summary>The signers that the order gives its payer; null for a payment. The only payee has no reference then.</summary>
     internal SignerSet? NewSigners { get; init; }
 
+    /// <summary>Whether the reader of a table has checked that each address can have a key. That takes 3 s for 100 000 payees.</summary>
+    internal bool HasCheckedAddresses { get; init; }
+
     /// <summary>Creates an order that pays everything that the key can spend, less the fee, in place of the payee's amount.</summary>
     public static WalletOrder All(Payee payee) => new([payee], paysAll: true);
 

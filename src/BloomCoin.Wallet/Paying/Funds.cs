@@ -58,7 +58,8 @@ internal sealed class Funds(AvailableFacts available, Keyring key, WalletOrder o
     {
         foreach (var payee in parts.SelectMany(part => part.Payees))
         {
-            if (!PaymentRequest.TryParse($"{payee.Address}", out _, out var fault)) return $"{payee.Address} {fault}";
+            if (!order.HasCheckedAddresses && !PaymentRequest.TryParse($"{payee.Address}", out _, out var fault))
+                return $"{payee.Address} {fault}";
             if (!order.PaysAll && Payment.CheckAmount(payee.Amount) is { } wrong) return wrong.Reason;
         }
 

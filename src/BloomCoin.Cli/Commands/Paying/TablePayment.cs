@@ -26,7 +26,7 @@ internal sealed class TablePayment(PaySession session, string path, ColumnChoice
         if (TableFile.Read(_context, path, network.Symbol, columns) is not { } table) return ExitCode.Unusable;
         var isAmbiguous = table.Ambiguities.Count > 0;
         if (table.Faults.Count > table.Ambiguities.Count || table.Payees.Count == 0) return table.Refuse(_context, path);
-        var order = new WalletOrder(table.Payees) { Fee = _options.Fee };
+        var order = new WalletOrder(table.Payees) { Fee = _options.Fee, HasCheckedAddresses = true };
         var id = _options.IdOf(order);
         try
         {
