@@ -237,7 +237,8 @@ public sealed partial class BloomWallet : IDisposable
     /// <summary>Learns the node's network, and refuses an order with a payee who wants the money on another one.</summary>
     private async Task CheckNetwork(WalletOrder order, Rounds rounds, CancellationToken cancellation)
     {
-        var (name, genesis) = Payer.Network ??= (await rounds.Ask(() => _node.GetNetwork(cancellation), cancellation)).ToTuple();
+        var (name, genesis) = Payer.Network
+            ??= (await rounds.Ask(() => Payer.NetworkRequests.Ask(default, cancellation), cancellation)).Value.ToTuple();
         if (Payee.RefuseNetwork(order.Payees, name, genesis) is { } stranger) throw new PaymentException(stranger);
     }
 

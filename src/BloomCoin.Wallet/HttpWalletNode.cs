@@ -95,7 +95,8 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
             is [{ Confirmations: null or { Final: true } } block] && block.Height == height;
 
     public Task<Transaction?> Read(Hash256 txid, CancellationToken cancellation) => FindBytes(
-        $"transactions/{txid}/raw", bytes => Transaction.TryParse(bytes, out var read, out _) && read.Id == txid ? read : null, cancellation);
+        $"transactions/{txid}/raw", bytes => Transaction.TryParse(bytes, out var read, out _) && read.Id == txid ? read : null,
+        cancellation);
 
     public Task<Block?> ReadBlock(Hash256 hash, CancellationToken cancellation) =>
         FindBytes($"blocks/{hash}/raw", bytes => Block.TryParse(bytes, out var read, out _) ? read : null, cancellation);

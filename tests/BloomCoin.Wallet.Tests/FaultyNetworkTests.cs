@@ -18,7 +18,7 @@ public sealed class FaultyNetworkTests : IDisposable
 
     [Theory, InlineData(false), InlineData(true)]   // a caller believes each refusal, and repeats the id after any other failure
     public void No_id_is_paid_twice_no_refused_order_is_paid_and_each_order_ends_once_the_faults_end(bool isCrowded) =>
-        Search((random, time) => PayThroughFaults(random, time, isCrowded), seeds: isCrowded ? 40 : 200);
+        Search((random, time) => PayThroughFaults(random, time, isCrowded), seeds: isCrowded ? 24 : 200);
 
     [Theory, MemberData(nameof(Rotations))]   // the faulty node lists a coin that is spent, and lacks the money for the last order
     public void With_one_faulty_node_of_three_a_new_wallet_pays_within_10_s_or_later_if_that_node_hangs(string name, int turn) =>

@@ -202,7 +202,7 @@ internal sealed class LaggingNetwork
 
         public HttpResponseMessage Answer(string[] path, Transaction[] submitted)
         {
-            network.Requests.Add(path switch { ["addresses", _, var list, ..] => list, [_, { Length: 64 }] => "transaction", _ => path[^1] });
+            network.Requests.Add(path is ["addresses", ..] ? path[2] : path is [_, { Length: 64 }] ? "transaction" : path[^1]);
             var answer = (submitted, Fault) switch
             {
                 ([], _) => Get(path),

@@ -122,15 +122,15 @@ public sealed class SeveralNodesTests : IDisposable
     }
 
     [Theory, InlineData(null), InlineData(403), InlineData(413)]   // a node without a token, and a proxy, refuse batches
-    public void Many_calls_at_once_share_their_requests_and_get_the_receipts_that_the_node_would_give(int? batchRefusal)
+    public void Many_calls_at_once_share_their_requests_and_get_the_receipts_that_the_node_would_give(int? refusal)
     {
         var (time, orders) = (new SimulatedTime(), 400);
-        var network = new LaggingNetwork(new(1), time, _key.Address, Enumerable.Repeat(Coin, 900), nodes: 1) { BatchRefusal = batchRefusal };
+        var network = new LaggingNetwork(new(1), time, _key.Address, Enumerable.Repeat(Coin, 900), nodes: 1) { BatchRefusal = refusal };
         PayAtOnce(network, time, orders);
         var requests = network.Requests.CountBy(route => route).ToDictionary();
-        Assert.InRange(requests["batch"], 1, batchRefusal is null ? orders / 20 : 2);
-        if (batchRefusal is not null) requests.Remove("transactions");
-        Assert.All(["transactions", "transaction", "claims", "receipt"], route => Assert.InRange(requests.GetValueOrDefault(route), 0, orders / 8));
+        Assert.InRange(requests["batch"], 1, refusal is null ? orders / 20 : 2);
+        if (refusal is not null) requests.Remove("transactions");
+        Assert.All(requests, route => Assert.InRange(route.Value, 0, orders / 8));
     }
 
     [Theory, InlineData(true), InlineData(false)]
@@ -147,6 +147,20 @@ public sealed class SeveralNodesTests : IDisposable
             var root = keepsHeader ? block.Header.MerkleRoot : MerkleRoot.Compute([.. reversed.Select(one => one.Id)], out _);
             return Block.Create(block.Header with { MerkleRoot = root }, block.Certificate, reversed);
         }
+    }
+
+    [Fact]   // the later lists of coins do not show the payments that are on their way
+    public void Many_calls_split_no_more_coins_than_the_stock_allows()
+    {
+        var time = new SimulatedTime();
+        var network = new LaggingNetwork(new(1), time, _key.Address, Enumerable.Repeat(Coin, 300), nodes: 1);
+        var added = 0;
+        network.OnSubmission = payment => added += payment.Outputs.Count(output => output.Address == _key.Address) - payment.Inputs.Count;
+        using var node = network.Connect();
+        using var wallet = new BloomWallet(node, _key) { Random = new Random(1) };
+        var order = new WalletOrder(new Payee(TestBlocks.Bob, 1));
+        time.Run(() => ForEach(400, atOnce: 400, number => wallet.Send($"{number}", order, TimeSpan.Zero)));
+        Assert.InRange(300 + added, 800, 900);
     }
 
     [Fact]

@@ -19,7 +19,8 @@ internal sealed class Claims(IWalletNode node, Hash256 payer)
     private readonly Gathering<UInt128[], IReadOnlyList<ClaimFacts>> _lookUps = new(
         Mark.MaxLookedUp / FewNames,
         (names, cancellation) => node.FindClaims(payer, names, cancellation),
-        async all => [.. Enumerable.Repeat(await node.FindClaims(payer, [.. all.SelectMany(names => names).Distinct()], default), all.Length)]);
+        async all =>
+            [.. Enumerable.Repeat(await node.FindClaims(payer, [.. all.SelectMany(names => names).Distinct()], default), all.Length)]);
 
     /// <summary>Returns the claim of each name, from one node; null for a name that has none.</summary>
     public async Task<NodeAnswer<Claim?[]>> Find(UInt128[] names, Rounds rounds, CancellationToken cancellation)

@@ -27,8 +27,7 @@ internal sealed class CoinList(AvailableFacts facts, Dictionary<UInt128, Claim?>
     /// <summary>Whether another node has shown more blocks.</summary>
     public bool IsBehind { get; init; }
 
-    /// <summary>The number of listed coins, with those that payments from this list have added or taken away.</summary>
-    public int Count { get; set; } = facts.Outputs.Count;
+    public IReadOnlyList<SpendableCoin> Coins => _coins;
 
     /// <summary>Returns the coins of a payment, and then some of the smallest confirmed coins that are free.</summary>
     public AvailableFacts InputsWith(Payment payment, int more, Func<OutPoint, bool> isTaken)

@@ -1,3 +1,6 @@
+using BloomCoin.Chain;
+using BloomCoin.Keys;
+
 namespace BloomCoin.Wallet.Paying;
 
 /// <summary>Decides how many coins a wallet keeps. A coin pays at most 26 orders a block, so calls at the same time need many.</summary>
@@ -15,6 +18,12 @@ internal sealed class CoinStock
 
     private int _calls;
 
+    /// <summary>The last list, and the number of its coins together with those in <see cref="_growth"/>.</summary>
+    private (CoinList? List, int Coins) _last;
+
+    /// <summary>How many coins each payment adds that the last list does not show yet, by its first input.</summary>
+    private Dictionary<OutPoint, int> _growth = [];
+
     /// <summary>The number of coins before the first split; null if no extra coins are left.</summary>
     private int? _before;
 
@@ -23,12 +32,17 @@ internal sealed class CoinStock
     public void EndCall() => Interlocked.Decrement(ref _calls);
 
     /// <summary>Returns how many coins the next payment should add, or take away if negative. One call at a time may ask.</summary>
-    /// <param name="coins">The number of coins that the address has.</param>
-    /// <param name="threshold">The number of coins that each payment spends.</param>
-    public int FindChange(int coins, int threshold)
+    public int FindChange(CoinList list, Func<OutPoint, bool> isTaken)
     {
+        if (list != _last.List)
+        {
+            _growth = list.Coins.Select(coin => coin.Output).Where(coin => _growth.ContainsKey(coin) && isTaken(coin)).Distinct()
+                .ToDictionary(coin => coin, coin => _growth[coin]);
+            _last = (list, list.Coins.Count + _growth.Values.Sum());
+        }
+
         // Other programs may share the key, and draw from the same coins, so a small load gets more coins for each call.
-        var calls = Volatile.Read(ref _calls);
+        var (calls, coins, threshold) = (Volatile.Read(ref _calls), _last.Coins, list.Facts.Signers?.Threshold ?? 1);
         var needed = calls < LeastCalls ? 0 : Math.Min(Math.Min(8 * calls, (2 * calls) + 200) * threshold, MostCoins);
         if (coins < needed)
         {
@@ -38,5 +52,12 @@ internal sealed class CoinStock
 
         if (coins <= _before) _before = null;
         return _before is { } before ? -Math.Clamp(coins - Math.Max(before, 2 * needed), 0, MostJoined) : 0;
+    }
+
+    /// <summary>Counts the coins that a payment adds or takes away. Call it in the same turn as <see cref="FindChange"/>.</summary>
+    public void Note(Payment payment)
+    {
+        var inputs = payment.Transaction.Inputs;
+        if (payment.ListChange().Count - inputs.Count is not 0 and var growth) _last.Coins += _growth[inputs[0].Spends] = growth;
     }
 }

@@ -17,6 +17,12 @@ internal sealed record Payer(IWalletNode Node, Keyring Key, Claims Claims, Coins
 
     public SharedReceipts Receipts { get; } = new(Node, Key.Address);
 
+    /// <summary>Asks for the <see cref="Network"/>, which all first calls need at once.</summary>
+    public Gathering<ValueTuple, (string Name, string Genesis)> NetworkRequests { get; } = new(
+        int.MaxValue,
+        async (_, cancellation) => new(await Node.GetNetwork(cancellation)),
+        async all => [.. Enumerable.Repeat(new NodeAnswer<(string, string)>(await Node.GetNetwork(default)), all.Length)]);
+
     /// <summary>The name and the genesis hash of the node's network; null until a node has answered.</summary>
     public Tuple<string, string>? Network { get; set; }
 

@@ -4,7 +4,7 @@ namespace BloomCoin.Wallet.Sharing;
 internal static class Gathering
 {
     /// <summary>How many calls make a request of their own. A small load never waits for the requests of other calls.</summary>
-    public const int MostAlone = 8;
+    public const int MostAlone = 4;
 }
 
 /// <summary>Gathers the requests of many concurrent calls into a few. Thread-safe.</summary>

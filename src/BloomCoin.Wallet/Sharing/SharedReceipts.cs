@@ -9,14 +9,18 @@ namespace BloomCoin.Wallet.Sharing;
 /// </remarks>
 internal sealed class SharedReceipts(IWalletNode node, Hash256 payer)
 {
-    /// <summary>How many blocks are remembered. They usually have the sources of the next payments.</summary>
-    private const int MostBlocks = 16;
+    /// <summary>How many blocks are remembered, and how many bytes of transactions that may be the sources of later payments.</summary>
+    private const int MostBlocks = 8, MostSourceBytes = 2 << 20;
 
     /// <summary>A block is read only if the wallet needs at least one of this many transactions.</summary>
     private const int LeastShare = 32;
 
-    /// <summary>The last blocks by their hashes, oldest first. Also the lock of their fields.</summary>
+    /// <summary>The last blocks by their hashes, oldest first. Also the lock of all fields.</summary>
     private readonly OrderedDictionary<string, Wanted> _blocks = [];
+
+    private readonly Dictionary<Hash256, byte[]> _sources = [];
+    private readonly Queue<Hash256> _oldestSources = [];
+    private int _sourceBytes;
 
     /// <summary>Returns the receipt of a final transaction. If there is none, the refusal says why.</summary>
     public async Task<Receipt> Get(PayoutPart part, CancellationToken cancellation) =>
@@ -37,6 +41,7 @@ internal sealed class SharedReceipts(IWalletNode node, Hash256 payer)
 
     private async Task<Receipt?> TryMake(Transaction transaction, string hash, CancellationToken cancellation)
     {
+        Remember(transaction);
         Wanted? wanted;
         lock (_blocks)
         {
@@ -53,9 +58,9 @@ internal sealed class SharedReceipts(IWalletNode node, Hash256 payer)
             wanted.Tree ??= OrNull(() => Read(hash, sample));
         }
 
-        if (await wanted.Tree.WaitAsync(cancellation) is not { } tree || !tree.Places.TryGetValue(transaction.Id, out var index)) return null;
-        var parent = transaction.Inputs[0].Spends.TxId;
-        var source = FindSource(parent) ?? (await OrNull(() => node.Read(parent, cancellation)))?.Bytes.ToArray();
+        if (await wanted.Tree.WaitAsync(cancellation) is not { } tree || !tree.Places.TryGetValue(transaction.Id, out var index))
+            return null;
+        var source = await FindSource(transaction.Inputs[0].Spends.TxId, wanted).WaitAsync(cancellation);
         return source is null ? null : sample with
         {
             Transaction = Convert.ToHexStringLower(transaction.Bytes.Span),
@@ -65,13 +70,27 @@ internal sealed class SharedReceipts(IWalletNode node, Hash256 payer)
         };
     }
 
-    private byte[]? FindSource(Hash256 txid)
+    private Task<byte[]?> FindSource(Hash256 txid, Wanted block)
     {
         lock (_blocks)
         {
-            return _blocks.Values.Select(block => block.Tree is { IsCompletedSuccessfully: true, Result: { } tree }
-                ? tree.Sources.GetValueOrDefault(txid)
-                : null).FirstOrDefault(bytes => bytes is not null);
+            return _sources.TryGetValue(txid, out var known) ? Task.FromResult<byte[]?>(known)
+                : block.Sources.GetValueOrDefault(txid)
+                    ?? (block.Sources[txid] = OrNull(async () => (await node.Read(txid, CancellationToken.None))?.Bytes.ToArray()));
+        }
+    }
+
+    /// <summary>Keeps a transaction that gives the payer a coin, because the receipt of a payment with that coin needs it.</summary>
+    private void Remember(Transaction transaction)
+    {
+        if (transaction.Outputs.All(output => output.Address != payer)) return;
+        lock (_blocks)
+        {
+            if (!_sources.TryAdd(transaction.Id, transaction.Bytes.ToArray())) return;
+            _oldestSources.Enqueue(transaction.Id);
+            _sourceBytes += transaction.Bytes.Length;
+            while (_sourceBytes > MostSourceBytes && _sources.Remove(_oldestSources.Dequeue(), out var oldest))
+                _sourceBytes -= oldest.Length;
         }
     }
 
@@ -85,11 +104,11 @@ internal sealed class SharedReceipts(IWalletNode node, Hash256 payer)
         if (sample.Headers is not [var first, ..] || first != header || levels[^1] is not [var root] || root != block.Header.MerkleRoot)
             return null;
 
-        var tree = new Tree(levels, [], []);
+        var tree = new Tree(levels, []);
         foreach (var (index, transaction) in block.Transactions.Index())
         {
-            if (tree.Places.TryAdd(transaction.Id, index) && transaction.Outputs.Any(output => output.Address == payer))
-                tree.Sources.Add(transaction.Id, transaction.Bytes.ToArray());
+            tree.Places.TryAdd(transaction.Id, index);
+            Remember(transaction);
         }
 
         return tree;
@@ -104,10 +123,12 @@ internal sealed class SharedReceipts(IWalletNode node, Hash256 payer)
         public Task<Receipt?>? Sample { get; set; }
 
         public Task<Tree?>? Tree { get; set; }
+
+        /// <summary>The sources that were read from the node. One transaction may have made the coins of many payments.</summary>
+        public Dictionary<Hash256, Task<byte[]?>> Sources { get; } = [];
     }
 
     /// <param name="Levels">The merkle tree, from the txids to the root.</param>
     /// <param name="Places">The position of each transaction.</param>
-    /// <param name="Sources">The transactions that give the payer a coin.</param>
-    private sealed record Tree(List<Hash256[]> Levels, Dictionary<Hash256, int> Places, Dictionary<Hash256, byte[]> Sources);
+    private sealed record Tree(List<Hash256[]> Levels, Dictionary<Hash256, int> Places);
 }

@@ -9,7 +9,7 @@ namespace BloomCoin.Wallet.Sharing;
 /// </remarks>
 internal sealed class SharedSubmissions(IWalletNode node)
 {
-    /// <summary>The most transactions of a batch, and the most bytes of each. The body stays below the megabyte that proxies accept.</summary>
+    /// <summary>The most transactions of a batch, and the most bytes of each. Most proxies accept a body of a megabyte.</summary>
     private const int MostTogether = 200, LongestShared = 2400;
 
     private Gathering<Transaction, Hash256>? _gathering;

@@ -3,7 +3,7 @@ using BloomCoin.Wallet.Paying;
 
 namespace BloomCoin.Wallet.Sharing;
 
-/// <summary>Lets a few calls wait at the node for their blocks. When one has its block, the others look their claims up. Thread-safe.</summary>
+/// <summary>Lets a few calls wait at the node. When one has its block, the others look their claims up. Thread-safe.</summary>
 internal sealed class SharedWaits
 {
     private readonly Lock _lock = new();
@@ -52,7 +52,8 @@ internal sealed class SharedWaits
             lock (_lock)
             {
                 _ended.SetResult();
-                (_atNode, _height, _ended) = (_atNode - 1, block?.Height ?? _height, new(TaskCreationOptions.RunContinuationsAsynchronously));
+                _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+                (_atNode, _height) = (_atNode - 1, block?.Height ?? _height);
             }
         }
     }

@@ -32,7 +32,7 @@ internal static class OneKeyLoad
     }
 
     /// <summary>Returns the orders a second between two times after the start.</summary>
-    /// <remarks>An order counts with the share of its duration that lies between them, because orders end together, block by block.</remarks>
+    /// <remarks>Orders end together, block by block. So each counts with the share of its duration between those times.</remarks>
     /// <param name="programs">The wallets, which share only the address.</param>
     /// <param name="calls">The calls of all programs together.</param>
     /// <param name="from">When the measurement begins.</param>
@@ -40,6 +40,7 @@ internal static class OneKeyLoad
     public static async Task<double> Measure(List<BloomWallet> programs, int calls, TimeSpan from, TimeSpan until)
     {
         using var supplier = PrivateKey.Generate();
+        var payee = new Payee(supplier.Address, 1000);
         var watch = Stopwatch.StartNew();
         return (await Task.WhenAll(Enumerable.Range(0, calls).Select(Repeat))).Sum() / (until - from).TotalSeconds;
 
@@ -48,10 +49,11 @@ internal static class OneKeyLoad
             var orders = 0.0;
             for (var (number, begun) = (0, TimeSpan.Zero); begun < until; number++)
             {
-                var payout = await programs[call % programs.Count].Pay($"{supplier.Address} {call} {number}", new Payee(supplier.Address, 1000));
+                var payout = await programs[call % programs.Count].Pay($"{payee.Address} {call} {number}", payee);
                 if (payout.Receipt is null) throw new InvalidOperationException(payout.Parts[0].WhyNoReceipt);
                 var ended = watch.Elapsed;
-                orders += Math.Max(0, Math.Min(ended.Ticks, until.Ticks) - Math.Max(begun.Ticks, from.Ticks)) / (double)(ended - begun).Ticks;
+                var inside = Math.Min(ended.Ticks, until.Ticks) - Math.Max(begun.Ticks, from.Ticks);
+                orders += Math.Max(inside, 0) / (double)(ended - begun).Ticks;
                 begun = ended;
             }
 

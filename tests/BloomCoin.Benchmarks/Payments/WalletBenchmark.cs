@@ -69,7 +69,8 @@ internal sealed class WalletBenchmark(Deployment network, NodeApi api, BloomWall
         using var supplier = PrivateKey.Generate();
         var small = new Payee(supplier.Address, 1000);
         Console.WriteLine("| large order, over Orleans with blocks of 2 s | result |\n|---|---|");
-        Console.WriteLine($"| for {Payees} payees | {Payees / await Time(coins: 1, new(Enumerable.Repeat(small, Payees))):0} payees a second |");
+        var forMany = await Time(coins: 1, new(Enumerable.Repeat(small, Payees)));
+        Console.WriteLine($"| for {Payees} payees | {Payees / forMany:0} payees a second |");
 
         var large = new WalletOrder(small with { Amount = (ulong)(SmallCoins - 100) * Coin });
         var parallel = await Time(SmallCoins, large);
@@ -121,7 +122,8 @@ internal sealed class WalletBenchmark(Deployment network, NodeApi api, BloomWall
             }
 
             var ratios = turns.ConvertAll(turn => turn.Rate / turn.Baseline);
-            Console.WriteLine($"| {load.Title} | {Median(turns.Select(turn => turn.Rate)):0} | {Median(turns.Select(turn => turn.Baseline)):0} "
+            var (rate, compared) = (Median(turns.Select(turn => turn.Rate)), Median(turns.Select(turn => turn.Baseline)));
+            Console.WriteLine($"| {load.Title} | {rate:0} | {compared:0} "
                 + $"| {Median(ratios):0.00} | {ratios.Min():0.00} to {ratios.Max():0.00} | {coins} |");
         }
 
