@@ -27,14 +27,16 @@ internal sealed class CoinList(AvailableFacts facts, Dictionary<UInt128, Claim?>
     /// <summary>Whether another node has shown more blocks.</summary>
     public bool IsBehind { get; init; }
 
-    public IReadOnlyList<SpendableCoin> Coins => _coins;
+    /// <summary>The position of each coin.</summary>
+    public IReadOnlyDictionary<OutPoint, int> Places =>
+        field ??= _coins.Index().DistinctBy(coin => coin.Item.Output).ToDictionary(coin => coin.Item.Output, coin => coin.Index);
 
     /// <summary>Returns the coins of a payment, and then some of the smallest confirmed coins that are free.</summary>
     public AvailableFacts InputsWith(Payment payment, int more, Func<OutPoint, bool> isTaken)
     {
-        var inputs = payment.Transaction.Inputs.Select(input => input.Spends).ToHashSet();
-        var own = Enumerable.Range(0, _coins.Length).ToLookup(at => inputs.Contains(_coins[at].Output));
-        return With([.. own[true].Select(at => facts.Outputs[at]), .. Free(own[false].Reverse(), isPending: false, isTaken).Take(more)]);
+        var own = payment.Transaction.Inputs.Select(input => Places[input.Spends]).Order().ToList();
+        var others = Enumerable.Sequence(_coins.Length - 1, 0, -1).Except(own);
+        return With([.. own.Select(at => facts.Outputs[at]), .. Free(others, isPending: false, isTaken).Take(more)]);
     }
 
     /// <summary>Returns the largest free coin that a transaction has made; null if the list has none.</summary>
@@ -62,10 +64,10 @@ internal sealed class CoinList(AvailableFacts facts, Dictionary<UInt128, Claim?>
     public AvailableFacts? DrawInPlaceOf(Payment payment, Func<OutPoint, bool> isTaken, Random random)
     {
         // Each coin is as large as an input, or has twice its share of the payment, so that no tiny change is left.
-        var inputs = payment.Transaction.Inputs.Select(input => input.Spends).ToHashSet();
-        var smallest = _coins.Where(coin => inputs.Contains(coin.Output)).Take(inputs.Count).Min(coin => coin.Amount);
-        var least = UInt128.Min(smallest, 2 * (payment.Inputs - payment.Change) / (uint)inputs.Count);
-        var count = _coins.Count(coin => coin.Amount >= least);
+        var inputs = payment.Transaction.Inputs;
+        var smallest = inputs.Min(input => _coins[Places[input.Spends]].Amount);
+        var least = (ulong)UInt128.Min(smallest, 2 * (payment.Inputs - payment.Change) / (uint)inputs.Count);
+        var count = Array.FindLastIndex(_coins, coin => coin.Amount >= least) + 1;
         var positions = Enumerable.Range(random.Next(count), count).Select(at => at % count);
         var coins = Free(positions, isPending: false, isTaken).Take(inputs.Count).ToList();
         return coins.Count == inputs.Count ? With(coins) : null;

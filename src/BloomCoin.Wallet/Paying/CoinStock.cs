@@ -36,9 +36,8 @@ internal sealed class CoinStock
     {
         if (list != _last.List)
         {
-            _growth = list.Coins.Select(coin => coin.Output).Where(coin => _growth.ContainsKey(coin) && isTaken(coin)).Distinct()
-                .ToDictionary(coin => coin, coin => _growth[coin]);
-            _last = (list, list.Coins.Count + _growth.Values.Sum());
+            _growth = _growth.Where(payment => list.Places.ContainsKey(payment.Key) && isTaken(payment.Key)).ToDictionary();
+            _last = (list, list.Places.Count + _growth.Values.Sum());
         }
 
         // Other programs may share the key, and draw from the same coins, so a small load gets more coins for each call.
