@@ -19,7 +19,7 @@ internal sealed class CoinStock
     private int _calls;
 
     /// <summary>The last list, and the number of its coins together with those in <see cref="_growth"/>.</summary>
-    private (CoinList? List, int Coins) _last;
+    private (IReadOnlyDictionary<OutPoint, int>? List, int Coins) _last;
 
     /// <summary>How many coins each payment adds that the last list does not show yet, by its first input.</summary>
     private Dictionary<OutPoint, int> _growth = [];
@@ -32,16 +32,19 @@ internal sealed class CoinStock
     public void EndCall() => Interlocked.Decrement(ref _calls);
 
     /// <summary>Returns how many coins the next payment should add, or take away if negative. One call at a time may ask.</summary>
-    public int FindChange(CoinList list, Func<OutPoint, bool> isTaken)
+    /// <param name="list">The listed coins with their positions: the same object for all calls that share an answer of the node.</param>
+    /// <param name="threshold">The number of coins that each payment spends.</param>
+    /// <param name="isTaken">Returns whether another payment of the wallet spends a coin.</param>
+    public int FindChange(IReadOnlyDictionary<OutPoint, int> list, int threshold, Func<OutPoint, bool> isTaken)
     {
         if (list != _last.List)
         {
-            _growth = _growth.Where(payment => list.Places.ContainsKey(payment.Key) && isTaken(payment.Key)).ToDictionary();
-            _last = (list, list.Places.Count + _growth.Values.Sum());
+            _growth = _growth.Where(payment => list.ContainsKey(payment.Key) && isTaken(payment.Key)).ToDictionary();
+            _last = (list, list.Count + _growth.Values.Sum());
         }
 
         // Other programs may share the key, and draw from the same coins, so a small load gets more coins for each call.
-        var (calls, coins, threshold) = (Volatile.Read(ref _calls), _last.Coins, list.Facts.Signers?.Threshold ?? 1);
+        var (calls, coins) = (Volatile.Read(ref _calls), _last.Coins);
         var needed = calls < LeastCalls ? 0 : Math.Min(Math.Min(8 * calls, (2 * calls) + 200) * threshold, MostCoins);
         if (coins < needed)
         {

@@ -158,7 +158,7 @@ internal sealed class Sender(Payer payer, WalletOrder order, Rounds rounds, Canc
         // A fixed fee does not cover more bytes. Each new coin must be worth several such payments.
         var added = order.Fee?.For(0) > 0 || order.NewSigners is not null
             ? 0
-            : payer.Coins.Stock.FindChange(list, isTaken);
+            : payer.Coins.Stock.FindChange(list.Places, list.Facts.Signers?.Threshold ?? 1, isTaken);
         var (spent, worth) = (step.Payment.Transaction.Inputs.Count, step.Payment.Change / (4 * (step.Amount + step.Payment.Fee)));
         var kept = added > 0 ? (int)UInt128.Min((uint)(spent + added), worth) : 0;
         if ((added < 0 || kept > spent) && list.InputsWith(step.Payment, Math.Max(-added, 0), isTaken) is var all
