@@ -61,6 +61,24 @@ public sealed class PayingPagesTests(PayingPagesTests.VotingNode shared) : IClas
     }
 
     [Theory, InlineData(false), InlineData(true)]
+    public async Task Many_calls_at_once_each_pay_once_and_get_a_valid_receipt_that_names_the_payer(bool usesOrleans)
+    {
+        using var key = PrivateKey.Generate();
+        await using var client = await Bloom.Connect(shared.Node);
+        using var api = new NodeApi(Url);
+        using BloomWallet treasury = new(api, Treasury), wallet = usesOrleans ? client.Node.OpenWallet(key) : new(api, key);
+        await treasury.Pay($"{key.Address}", new WalletOrder(Enumerable.Repeat(new Payee(key.Address, Coin / 10), 20)));
+        var network = NetworkName.Read(shared.Network.Network).Parameters!;
+        await Task.WhenAll(Enumerable.Range(1, 60).Select(async number =>
+        {
+            var payee = new Payee(_other.Address, (ulong)number);
+            Assert.True((await wallet.Pay($"{number}", payee)).Receipt!.TryVerify(network, out var proof, out var fault), fault);
+            Assert.Equal((key.Address, payee), (proof.Payer, Assert.Single(proof.Payees)));
+        })).WaitAsync(Eventually.Limit);
+        Assert.Equal(60ul * 61 / 2, await BalanceOf(api, _other.Address));
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
     public async Task A_recorded_predecessor_counts_up_to_the_move_of_its_coins(bool usesOrleans)
     {
         using PrivateKey old = PrivateKey.Generate(), next = PrivateKey.Generate();
