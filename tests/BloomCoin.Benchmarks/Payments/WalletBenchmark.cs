@@ -177,13 +177,17 @@ internal sealed class WalletBenchmark(Deployment network, NodeApi api, BloomWall
     private async Task<string> PayUntilCoinsStay(List<BloomWallet> wallets, Hash256 address)
     {
         var order = new WalletOrder(new Payee(network.Payers.Address, 1000));
-        var first = (await ReadFunds(address)).Outputs.Count;
+        var first = await CountCoins();
         for (var (orders, coins) = (0, first); ; orders += wallets.Count)
         {
             foreach (var (at, wallet) in wallets.Index()) await wallet.Pay($"after {orders + at}", order);
-            (var before, coins) = (coins, (await ReadFunds(address)).Outputs.Count);
+            (var before, coins) = (coins, await CountCoins());
             if (coins >= before) return $"{first}, and {coins} after {orders} further orders";
         }
+
+        async Task<int> CountCoins() =>
+            await api.GetPages($"addresses/{address}/unspent", ApiJson.Default.UnspentPage, page => page.Next, default)
+                .Select(page => page.Unspent.Count).SumAsync();
     }
 
     private Task<Payout> Fund(Hash256 address, int coins) =>
