@@ -34,7 +34,8 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
     /// <summary>Neo's light first half of the warm-up runs beside BloomCoin's second half. Nothing is measured meanwhile.</summary>
     private static readonly TimeSpan HeadStart = TimeSpan.FromMilliseconds(WarmUpBlocks * BlockMs / 2);
 
-    private static readonly Load[] FixedLoads = [new("steady", Rate, Together: 1), new("cost", CostRate, Together)];
+    /// <summary>The loads whose costs are compared. The second is a step of the rising load, because a sudden one stalls Neo.</summary>
+    private static readonly Load Steady = new(Rate, Together: 1), Cost = new(CostRate, Together);
 
     private readonly Random _random = new(1);
     private readonly Dictionary<Load, Row> _rows = [];
@@ -82,11 +83,16 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
     /// <remarks>Each run has new networks, because a system may not recover from its highest rate.</remarks>
     private static async Task CompareWarm(Rival rival)
     {
-        var loads = Array.FindAll(FixedLoads, load => RowFilter.HasPart(load.Part));
         var runs = new List<(NeoBenchmark Theirs, NeoBenchmark Ours)>();
-        while (runs.Count < Runs) runs.Add(await RunWarm(rival, loads));
+        while (runs.Count < Runs) runs.Add(await RunWarm(rival));
         Console.WriteLine($"\nThe median of {Runs} runs, with their range:\n\n{Row.Header}");
-        foreach (var load in loads) Row.Compare(load.Title, runs.ConvertAll(run => (run.Theirs._rows[load], run.Ours._rows[load])));
+        foreach (var load in (Load[])[Steady, Cost])
+        {
+            var both = runs.FindAll(run => run.Theirs._rows.ContainsKey(load) && run.Ours._rows.ContainsKey(load));
+            var title = both.Count == Runs ? load.Title : $"{load.Title}; only {both.Count} of the runs have reached it";
+            if (both.Count > 0) Row.Compare(title, both.ConvertAll(run => (run.Theirs._rows[load], run.Ours._rows[load])));
+        }
+
         if (!RowFilter.HasPart("capacity")) return;
         var (other, own) = (runs[0].Theirs.Name, runs[0].Ours.Name);
         Console.WriteLine($"\nThe highest rate with a p99 below {HeldBelowMs} ms: "
@@ -96,11 +102,11 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
     }
 
     /// <summary>
-    /// Starts both systems, warms them up, and gives them the fixed loads in turns. Then raises the load in steps, until each system has
+    /// Starts both systems, warms them up, and gives them the steady load in turns. Then raises the load in steps, until each system has
     /// met a rate that it does not hold.
     /// </summary>
     /// <remarks>Neo starts second, so that its pauses stay below the minute after which it drops a silent peer.</remarks>
-    private static async Task<(NeoBenchmark Theirs, NeoBenchmark Ours)> RunWarm(Rival rival, Load[] loads)
+    private static async Task<(NeoBenchmark Theirs, NeoBenchmark Ours)> RunWarm(Rival rival)
     {
         await using var bloom = await BloomContestant.Start(BlockMs, ManyCoins);
         var warming = WarmUp(bloom);
@@ -108,16 +114,13 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
         await using var other = await rival(BlockMs, ManyCoins);
         var (theirs, ours) = (await WarmUp(other), await warming);
         List<NeoBenchmark> holding = [theirs, ours];
-        foreach (var load in loads)
-        {
-            foreach (var run in holding) run._rows[load] = await run.TakeTurn(load, checksBalances: load == loads[^1]);
-        }
-
-        for (var rate = FirstRate; holding.Count > 0 && RowFilter.HasPart("capacity"); rate += Rate * (1 + (rate / 600)))
+        foreach (var run in RowFilter.HasPart("steady") ? holding : []) await run.TakeTurn(Steady);
+        var last = RowFilter.HasPart("capacity") ? int.MaxValue : RowFilter.HasPart("cost") ? CostRate : 0;
+        for (var rate = FirstRate; holding.Count > 0 && rate <= last; rate += Rate * (1 + (rate / 600)))
         {
             foreach (var run in holding.ToList())
             {
-                if (!await run.Holds(new Load("capacity", rate, Together))) holding.Remove(run);
+                if (!await run.Holds(new Load(rate, Together))) holding.Remove(run);
             }
         }
 
@@ -153,14 +156,14 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
         return row;
     }
 
-    private async Task<Row> TakeTurn(Load load, bool checksBalances = false)
+    private async Task<Row> TakeTurn(Load load)
     {
         await Continue();
         var settling = Math.Min(Rate, load.Rate / 5);
         await Pay(SettlingSeconds * settling, load.Together, settling);
-        var row = await Pay(PaymentLoad.SecondsOr(30) * load.Rate, load.Together, load.Rate);
+        var row = _rows[load] = await Pay(PaymentLoad.SecondsOr(30) * load.Rate, load.Together, load.Rate);
         Row.Print(load.Title, row);
-        if (checksBalances || row.P99 >= HeldBelowMs) await CheckBalances();
+        if (load == Steady || load == Cost || row.P99 >= HeldBelowMs) await CheckBalances();
         await Pause();
         return row;
     }
@@ -229,8 +232,8 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
         }
     }
 
-    /// <summary>The payments a second and in a request, and the part of the benchmark that has them.</summary>
-    private sealed record Load(string Part, int Rate, int Together)
+    /// <summary>The payments a second and in a request.</summary>
+    private sealed record Load(int Rate, int Together)
     {
         public string Title => $"{Rate} a second, {Together} in a request, blocks of {BlockMs} ms";
     }
