@@ -169,7 +169,8 @@ public abstract class ReleasedDataTests(PostgreSqlServer server, StorageProvider
         await Stop(node);
         if (store.Database is { } database)
             await Succeed(BackupTests.Run(await ReleasedBuild.PathOf(network.Version, "postgresql/backup"), database, backup!));
-        var journal = network.HasJournalAndReceipts ? await File.ReadAllBytesAsync($"{network.PayerKey}.journal") : null;
+        var hasJournal = network.HasJournalAndReceipts && !ReleasedBuild.Since("0.14.0").Contains(network.Version);
+        var journal = hasJournal ? await File.ReadAllBytesAsync($"{network.PayerKey}.journal") : null;
         return new Written(final, pending, journal, routes, answers, id);
     }
 
