@@ -199,9 +199,9 @@ public abstract class ReleasedDataTests(PostgreSqlServer server, StorageProvider
         if (Chain.NetworkDefinition.Parse(await File.ReadAllBytesAsync(network.Definition)).HasVotes) await Bloom.Resume(sealer);
 
         await Eventually.Passes(async () => Assert.Equal(2 * Coin, await Balance(sealer)));
-        if (written.Journal is { } journal)
+        if (network.HasJournalAndReceipts)
         {
-            await File.WriteAllBytesAsync($"{network.PayerKey}.journal", journal);
+            if (written.Journal is { } journal) await File.WriteAllBytesAsync($"{network.PayerKey}.journal", journal);
             Assert.Equal(written.Final, TxidOf(await Succeed(Bloom.Run(sealer, network.Pay("final")))));
             Assert.Equal(written.Pending, TxidOf(await Succeed(Bloom.Run(sealer, network.Pay("pending")))));
             Assert.Contains(written.Final, await Succeed(Bloom.Run(sealer, "verify", network.PathOf("receipt.json"), network.Definition)));
