@@ -13,20 +13,6 @@ public static class MerklePath
     /// <summary>The most levels. No block has room for that many transactions.</summary>
     public const int MaxLength = 30;
 
-    /// <summary>Returns the neighbours of a txid, from its own level up. The last hash of an odd level is its own neighbour.</summary>
-    public static IReadOnlyList<Hash256> Of(IEnumerable<Hash256> txids, int index)
-    {
-        var (path, level) = (new List<Hash256>(), txids.ToArray());
-        ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual((uint)index, (uint)level.Length, nameof(index));
-        for (; level.Length > 1; index /= 2)
-        {
-            path.Add(level[Math.Min(index ^ 1, level.Length - 1)]);
-            level = [.. level.Chunk(2).Select(pair => HashPair(pair[0], pair[^1]))];
-        }
-
-        return path;
-    }
-
     /// <summary>Returns the root to which a path leads; null if no tree has a txid with these neighbours at this position.</summary>
     public static Hash256? FindRoot(Hash256 txid, int index, IReadOnlyList<Hash256> path)
     {

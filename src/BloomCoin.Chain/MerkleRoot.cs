@@ -31,7 +31,7 @@ public static class MerkleRoot
     }
 
     /// <summary>Replaces a level by the one above it and returns the new length.</summary>
-    private static int FoldLevel(Span<Hash256> level, ref bool repeatsTail)
+    internal static int FoldLevel(Span<Hash256> level, ref bool repeatsTail)
     {
         Span<byte> pair = stackalloc byte[2 * Hash256.Length];
         for (var i = 0; i < level.Length; i += 2)

@@ -47,7 +47,7 @@ public static class Receipts
         genesis.ToString(),
         Convert.ToHexStringLower(transactions[index].Bytes.Span),
         index,
-        [.. MerklePath.Of(transactions.Select(transaction => transaction.Id), index).Select(hash => hash.ToString())],
+        [.. new MerkleTree(transactions.Select(transaction => transaction.Id)).PathOf(index).Select(hash => hash.ToString())],
         [.. headers.Select(Convert.ToHexStringLower)],
         commits.Ballot.Height,
         [.. commits.Votes.Select(vote => new ReceiptVote(vote.Key.ToString(), Convert.ToHexStringLower(vote.Signature.Span)))]);

@@ -14,6 +14,15 @@ public sealed class MerkleRootTests
         MerkleRoot.Compute(leaves, out _) == Recursive(leaves));
 
     [Fact]
+    public void Each_path_of_a_tree_leads_to_the_root() => Leaves.Seeded().Sample(leaves =>
+    {
+        var tree = new MerkleTree(leaves = [.. leaves.Distinct()]);
+        Assert.Equal(Recursive(leaves), tree.Root);
+        Assert.All(leaves, (leaf, index) => Assert.Equal(tree.Root, MerklePath.FindRoot(leaf, index, tree.PathOf(index))));
+        Assert.Throws<ArgumentOutOfRangeException>(() => tree.PathOf(leaves.Length));
+    });
+
+    [Fact]
     public void Computing_the_root_does_not_change_the_leaves() => Leaves.Seeded().Sample(leaves =>
     {
         var before = leaves.ToArray();

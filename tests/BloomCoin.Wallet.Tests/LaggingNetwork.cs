@@ -89,7 +89,7 @@ internal sealed class LaggingNetwork
     {
         var (transaction, height) = _confirmed[txid];
         var txids = _blocks[height].Transactions.Select(one => one.Id).ToList();
-        string[] path = [.. MerklePath.Of(txids, txids.IndexOf(txid)).Select(hash => $"{hash}")];
+        string[] path = [.. new MerkleTree(txids).PathOf(txids.IndexOf(txid)).Select(hash => $"{hash}")];
         return new("", Hex(transaction.Bytes), txids.IndexOf(txid), path, [Hex(_blocks[height].Bytes[..BlockHeader.Length])], height, [])
         {
             Source = Hex(_confirmed[transaction.Inputs[0].Spends.TxId].Transaction.Bytes),

@@ -78,7 +78,7 @@ public sealed class AmendmentProof : IEncodedValue<AmendmentProof>
     /// <exception cref="FormatException">The parts do not fit together.</exception>
     public static AmendmentProof Create(Block stop, ReadOnlySpan<byte> headers, VoteSet commits)
     {
-        var (coinbase, path) = (stop.Transactions[0], MerklePath.Of(stop.Transactions.Select(transaction => transaction.Id), 0));
+        var (coinbase, path) = (stop.Transactions[0], new MerkleTree(stop.Transactions.Select(transaction => transaction.Id)).PathOf(0));
         return new AmendmentProof(
         [
             .. BytesOf((ulong)coinbase.Bytes.Length, sizeof(uint)), .. coinbase.Bytes.Span,

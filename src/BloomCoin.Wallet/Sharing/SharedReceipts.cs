@@ -65,7 +65,7 @@ internal sealed class SharedReceipts(IWalletNode node, Hash256 payer)
         {
             Transaction = Convert.ToHexStringLower(transaction.Bytes.Span),
             Index = index,
-            Path = [.. tree.Levels.SkipLast(1).Select((level, up) => $"{level[Math.Min((index >> up) ^ 1, level.Length - 1)]}")],
+            Path = [.. tree.Hashes.PathOf(index).Select(neighbour => $"{neighbour}")],
             Source = Convert.ToHexStringLower(source),
         };
     }
@@ -98,13 +98,10 @@ internal sealed class SharedReceipts(IWalletNode node, Hash256 payer)
     private async Task<Tree?> Read(string hash, Receipt sample)
     {
         if (!Hash256.TryParse(hash, out var id) || await node.ReadBlock(id, CancellationToken.None) is not { } block) return null;
-        List<Hash256[]> levels = [[.. block.Transactions.Select(transaction => transaction.Id)]];
-        while (levels[^1].Length > 1) levels.Add([.. levels[^1].Chunk(2).Select(pair => MerkleRoot.Compute([pair[0], pair[^1]], out _))]);
+        var tree = new Tree(new MerkleTree(block.Transactions.Select(transaction => transaction.Id)), []);
         var header = Convert.ToHexStringLower(block.Bytes.Span[..BlockHeader.Length]);
-        if (sample.Headers is not [var first, ..] || first != header || levels[^1] is not [var root] || root != block.Header.MerkleRoot)
-            return null;
+        if (sample.Headers is not [var first, ..] || first != header || tree.Hashes.Root != block.Header.MerkleRoot) return null;
 
-        var tree = new Tree(levels, []);
         foreach (var (index, transaction) in block.Transactions.Index())
         {
             tree.Places.TryAdd(transaction.Id, index);
@@ -128,7 +125,7 @@ internal sealed class SharedReceipts(IWalletNode node, Hash256 payer)
         public Dictionary<Hash256, Task<byte[]?>> Sources { get; } = [];
     }
 
-    /// <param name="Levels">The merkle tree, from the txids to the root.</param>
+    /// <param name="Hashes">The block's merkle tree.</param>
     /// <param name="Places">The position of each transaction.</param>
-    private sealed record Tree(List<Hash256[]> Levels, Dictionary<Hash256, int> Places);
+    private sealed record Tree(MerkleTree Hashes, Dictionary<Hash256, int> Places);
 }
