@@ -8,8 +8,10 @@ namespace BloomCoin.Ledger.Storage;
 // that does not know claims has written blocks. Rules depend on the answers, so a reader then completes the table first.
 internal abstract partial class ChainStore
 {
-    /// <summary>Whether the table has the claims of the best chain.</summary>
-    internal const string HasAllClaims = "SELECT claimed IS NOT DISTINCT FROM hash FROM tip";
+    /// <summary>The condition on the row of the tip that the table has the claims of the best chain.</summary>
+    internal const string ClaimsReachTip = "claimed IS NOT DISTINCT FROM hash";
+
+    internal const string HasAllClaims = $"SELECT {ClaimsReachTip} FROM tip";
 
     /// <summary>The number of claims after which one transaction adds no further block, so that other writers do not wait long.</summary>
     private const int ClaimsAtOnce = 5_000;

@@ -63,7 +63,7 @@ internal static class SqliteQueries
     public static StoredInputs ReadInputs(
         StoreSession db, SqliteRecentRows? recent, IReadOnlyList<OutPoint> outputs, IReadOnlyList<UInt128> names)
     {
-        using var seen = new SqliteStatement(db, "SELECT hash, claimed = hash FROM tip WHERE hash IS NOT NULL");
+        using var seen = new SqliteStatement(db, $"SELECT hash, {ChainStore.ClaimsReachTip} FROM tip WHERE hash IS NOT NULL");
         var (tip, hasAllClaims) = seen.Run() ? (new Hash256(seen.Bytes(0)), seen.Number(1) != 0) : default;
         var (coins, unknown) = (new StoredCoin?[outputs.Count], new List<int>());
         for (var i = 0; i < coins.Length; i++)
