@@ -16,7 +16,10 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
 {
     public const int MaxAmount = 10_000;
 
-    private const int Runs = 3, Rate = 100, CostRate = 800, Burst = 20_000, BurstBlockMs = 2_000;
+    private const int Runs = 3, Rate = 100, CostRate = 600, Burst = 20_000, BurstBlockMs = 2_000;
+
+    /// <summary>How often a run begins again, because a system has stalled before the rising load.</summary>
+    private const int Repeats = 5;
 
     /// <summary>The node optimises a method after 500 calls, and many methods are called once for each block.</summary>
     private const int WarmUpBlocks = 800;
@@ -31,10 +34,10 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
 
     private static readonly int FirstRate = int.TryParse(Environment.GetEnvironmentVariable("BLOOM_BENCH_RATE"), out var set) ? set : Rate;
 
-    /// <summary>Neo's light first half of the warm-up runs beside BloomCoin's second half. Nothing is measured meanwhile.</summary>
-    private static readonly TimeSpan HeadStart = TimeSpan.FromMilliseconds(WarmUpBlocks * BlockMs / 2);
+    /// <summary>The rates of the warm-up. Both systems take the light ones at the same time, and the others in turns.</summary>
+    private static readonly int[] LightRates = [Rate / 10, Rate / 5], HeavyRates = [Rate / 2, Rate];
 
-    /// <summary>The loads whose costs are compared. The second is a step of the rising load, because a sudden one stalls Neo.</summary>
+    /// <summary>The loads whose costs are compared. The second is a step of the rising load, which Neo holds on two cores.</summary>
     private static readonly Load Steady = new(Rate, Together: 1), Cost = new(CostRate, Together);
 
     private readonly Random _random = new(1);
@@ -84,7 +87,18 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
     private static async Task CompareWarm(Rival rival)
     {
         var runs = new List<(NeoBenchmark Theirs, NeoBenchmark Ours)>();
-        while (runs.Count < Runs) runs.Add(await RunWarm(rival));
+        for (var repeats = 0; runs.Count < Runs;)
+        {
+            try
+            {
+                runs.Add(await RunWarm(rival));
+            }
+            catch (TimeoutException stall) when (++repeats <= Repeats)
+            {
+                Console.WriteLine($"| the run begins again | {stall.Message} |");
+            }
+        }
+
         Console.WriteLine($"\nThe median of {Runs} runs, with their range:\n\n{Row.Header}");
         foreach (var load in (Load[])[Steady, Cost])
         {
@@ -105,15 +119,21 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
     /// Starts both systems, warms them up, and gives them the steady load in turns. Then raises the load in steps, until each system has
     /// met a rate that it does not hold.
     /// </summary>
-    /// <remarks>Neo starts second, so that its pauses stay below the minute after which it drops a silent peer.</remarks>
+    /// <remarks>Neo starts second, and no turn takes a minute, because Neo then drops a silent peer.</remarks>
     private static async Task<(NeoBenchmark Theirs, NeoBenchmark Ours)> RunWarm(Rival rival)
     {
         await using var bloom = await BloomContestant.Start(BlockMs, ManyCoins);
-        var warming = WarmUp(bloom);
-        await Task.WhenAny(warming, Task.Delay(HeadStart, TimeProvider.System));
+        var ours = new NeoBenchmark(bloom, await bloom.ReadBalances(0));
+        await ours.Pause();
         await using var other = await rival(BlockMs, ManyCoins);
-        var (theirs, ours) = (await WarmUp(other), await warming);
+        var theirs = new NeoBenchmark(other, await other.ReadBalances(0));
         List<NeoBenchmark> holding = [theirs, ours];
+        await Task.WhenAll(holding.Select(run => run.WarmUp(LightRates)));
+        foreach (var rate in HeavyRates)
+        {
+            foreach (var run in holding) await run.WarmUp(rate);
+        }
+
         foreach (var run in RowFilter.HasPart("steady") ? holding : []) await run.TakeTurn(Steady);
         var last = RowFilter.HasPart("capacity") ? int.MaxValue : RowFilter.HasPart("cost") ? CostRate : 0;
         for (var rate = FirstRate; holding.Count > 0 && rate <= last; rate += Rate * (1 + (rate / 600)))
@@ -135,17 +155,6 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
         Row.Compare($"a burst of {Burst}, blocks of {BurstBlockMs} ms", runs);
     }
 
-    /// <summary>Raises the load while .NET compiles the hot methods, and then pauses the system.</summary>
-    private static async Task<NeoBenchmark> WarmUp(IContestant system)
-    {
-        var run = new NeoBenchmark(system, await system.ReadBalances(0));
-        int[] rates = [Rate / 10, Rate / 5, Rate / 2, Rate];
-        var seconds = (int)(WarmUpBlocks * BlockMs / 1000 / rates.Length);
-        foreach (var rate in rates) await run.Pay(seconds * rate, together: 1, rate);
-        await run.Pause();
-        return run;
-    }
-
     private static async Task<Row> MeasureBurst(Task<IContestant> starting)
     {
         await using var system = await starting;
@@ -154,6 +163,15 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
         var row = await run.Pay(Burst, together: 100, perSecond: null);
         await run.CheckBalances();
         return row;
+    }
+
+    /// <summary>Pays at each rate for its share of the warm-up, while .NET compiles the hot methods. Then pauses the system.</summary>
+    private async Task WarmUp(params int[] rates)
+    {
+        var seconds = (int)(WarmUpBlocks * BlockMs / 1000 / (LightRates.Length + HeavyRates.Length));
+        await Continue();
+        foreach (var rate in rates) await Pay(seconds * rate, together: 1, rate);
+        await Pause();
     }
 
     private async Task<Row> TakeTurn(Load load)
