@@ -23,7 +23,7 @@ public static class BloomCommand
         Monitor:  watch, top, events
         Peers:    peers, peer, connect, disconnect, scores, bans, ban, unban
         Blocks:   import, export, backup
-        Networks: network, resume
+        Networks: network, nodes, forget, lost, resume
         Shell:    completion
 
         Exit codes:

@@ -12,12 +12,13 @@ namespace BloomCoin.Node.Tests.Signers;
 public sealed class RekeyCommandTests(RekeyCommandTests.Sealer sealer) : IClassFixture<RekeyCommandTests.Sealer>, IDisposable
 {
     private readonly DirectoryInfo _folder = StoreFolder.Create("bloom-rekey-");
+    private RelayedNetwork _network = sealer.Network;
 
-    private string Payee => $"{sealer.Network.Files.Keys[0].Address}";
+    private string Payee => $"{_network.Files.Keys[0].Address}";
 
     public void Dispose() => _folder.Delete(recursive: true);
 
-    private string Network => $"--network {sealer.Network.Files.Network}";
+    private string Network => $"--network {_network.Files.Network}";
 
     [Fact]
     public async Task A_key_file_is_changed_only_if_the_change_can_be_made_and_gets_the_journal()
@@ -41,7 +42,7 @@ public sealed class RekeyCommandTests(RekeyCommandTests.Sealer sealer) : IClassF
 
         using var store = NodeStore.Sqlite();
         var start = await Record.ExceptionAsync(() => HostedNode.Start(
-            new NodeSettings(store, sealer.Network.Files.Network, null, 100) { More = [$"--Bloom:Mining:KeyFile={PathOf("new.key")}"] }));
+            new NodeSettings(store, _network.Files.Network, null, 100) { More = [$"--Bloom:Mining:KeyFile={PathOf("new.key")}"] }));
         Assert.Contains("it signs payments for the address", start?.Message, StringComparison.Ordinal);
     }
 
@@ -63,7 +64,7 @@ public sealed class RekeyCommandTests(RekeyCommandTests.Sealer sealer) : IClassF
         await Expect(0, "", "keygen a.key", "keygen b.key", "keygen c.key");
         await Fund("a.key");
         const string Change = "signers a.key a.key b.key --threshold 2 --draft change.json";
-        Assert.Contains("add --yes", (await Bloom.Run(sealer.Network[0], WordsOf(Change))).Line, StringComparison.Ordinal);
+        Assert.Contains("add --yes", (await Bloom.Run(_network[0], WordsOf(Change))).Line, StringComparison.Ordinal);
         await Expect(0, "one lost key locks", Change, $"sign change.json a.key b.key --yes {Network}");
         await Expect(0, "2 of 2 keys is final", "submit change.json", "submit change.json");
         await Expect(1, "--draft", $"pay a.key {Payee} 0.0001");
@@ -87,6 +88,18 @@ public sealed class RekeyCommandTests(RekeyCommandTests.Sealer sealer) : IClassF
         await Expect(1, "paid already", Write);
     }
 
+    [Fact]
+    public async Task Without_votes_a_draft_has_no_receipt_and_is_signed_for_the_network_that_its_author_names()
+    {
+        await using var network = _network = new(nodes: 1, plain => plain with { Quorum = null, HasClaims = true, HasSigners = true });
+        await network.Start(0);
+        await Expect(0, "", "keygen a.key", $"pay {network.Files.KeyPath(0)} a.key 0.009 --no-wait");
+        await Expect(0, "", $"pay a.key {Payee} 0.0001 --id one --draft one.json");
+
+        await Expect(1, "it is for the network", "sign one.json a.key --network devnet");
+        await Expect(0, "as its author says", $"sign one.json a.key {Network}");
+    }
+
     [Fact, Trait("Needs", "Python")]
     public async Task The_Python_sample_pays_with_a_new_key_and_says_what_other_keys_need()
     {
@@ -102,7 +115,7 @@ public sealed class RekeyCommandTests(RekeyCommandTests.Sealer sealer) : IClassF
         Assert.EndsWith("with --draft", (await Pay("two")).Lines, StringComparison.Ordinal);
 
         Task<(int Code, string Lines)> Pay(string id) =>
-            PythonPayer.Run(new Uri($"http://{sealer.Network[0].Ports.HttpEndpoint}/"), _folder.FullName, [id, Payee, "5"]);
+            PythonPayer.Run(new Uri($"http://{_network[0].Ports.HttpEndpoint}/"), _folder.FullName, [id, Payee, "5"]);
     }
 
     private string PathOf(string name) => Path.Combine(_folder.FullName, name);
@@ -111,14 +124,14 @@ public sealed class RekeyCommandTests(RekeyCommandTests.Sealer sealer) : IClassF
         [.. command.Split(' ').Select(word => Path.GetExtension(word) is ".key" or ".json" or ".csv" ? PathOf(word) : word)];
 
     private Task Fund(params string[] keys) =>
-        Expect(0, "final", [.. keys.Select(key => $"pay {sealer.Network.Files.KeyPath(0)} {key} 0.009")]);
+        Expect(0, "final", [.. keys.Select(key => $"pay {_network.Files.KeyPath(0)} {key} 0.009")]);
 
     /// <summary>Runs commands for a person who types "y" as each answer and password.</summary>
     private async Task Expect(int code, string text, params string[] commands)
     {
         foreach (var command in commands)
         {
-            var (ended, output) = await Bloom.RunAndType(sealer.Network[0], "y", WordsOf(command));
+            var (ended, output) = await Bloom.RunAndType(_network[0], "y", WordsOf(command));
             Assert.True(
                 ended == code && output.Contains(text, StringComparison.Ordinal),
                 $"{command} ended with {ended}: {output[^Math.Min(output.Length, 900)..]}");
