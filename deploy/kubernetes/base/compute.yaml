@@ -29,9 +29,6 @@ spec:
           env:
             - name: Bloom__Roles
               value: Compute
-            # Otherwise a gateway's token, or its certificate, could make the sealer hand the network to another key.
-            - name: Bloom__Cluster__LocalApprovals
-              value: "true"
           resources:
             requests:
               cpu: 500m

@@ -27,7 +27,7 @@ public sealed class LocalApprovals(MinerSettings miner)
         RequestContext.Remove(SignatureKey);   // or it would travel on with the grain's own calls
         return miner.Key is not { } key || SignatureCheck.Verifies(key.Address, amendment.GetSignedBytes(), signature)
             ? null
-            : "with Bloom:Cluster:LocalApprovals, the request must go to the loopback address of a compute silo, "
-                + "as through kubectl port-forward deployment/compute 8080";
+            : "the request must go to the loopback address of a compute silo (Bloom:Cluster:LocalApprovals): "
+                + "run bloom on that silo's machine or in its container, or use kubectl port-forward deployment/compute 8080";
     }
 }

@@ -134,11 +134,11 @@ public sealed class ClusterOptions
 
     /// <summary>
     /// Whether the sealer approves an amendment only on an HTTP request to the loopback address of a compute silo, so that
-    /// <see href="docs/security.md#a-stolen-gateway">a stolen gateway</see> cannot ask for an approval. The manifests for Kubernetes switch
-    /// it on.
+    /// <see href="docs/security.md#a-stolen-gateway">a stolen gateway</see> cannot ask for an approval.
     /// </summary>
+    /// <value>By default true on a silo with only the role Compute.</value>
     [Description("true or false")]
-    public bool LocalApprovals { get; init; }
+    public bool? LocalApprovals { get; init; }
 
     /// <summary>
     /// The address at which other machines reach this silo. With it, the ports for silos and clients listen on all addresses, otherwise

@@ -91,7 +91,7 @@ internal sealed class NodeComposition(
             var shared = SharedSettings.In(configuration, parameters, key.Key?.Address);
             SiloSetup.Configure(
                 silo, _node.Roles, _cluster, previousGeneration, tls, parameters, storage, mining.Settings.Key?.Address, shared);
-            ClientAccess.Configure(silo, _cluster, _http);
+            ClientAccess.Configure(silo, _node.Roles, _cluster, _http);
             silo.AddIncomingGrainCallFilter<ClientQueries>();
             if (_http.Dashboard || storage.DataDirectory is null)
                 SiloSetup.AddDashboard(silo, timesCalls: _http.Dashboard, showsLog: builder.Environment.IsDevelopment());

@@ -39,8 +39,9 @@ public sealed partial class AzureOverlayTests
         Assert.Null(Manifests.Single<V1ServiceAccount>(gateway.Pod.ServiceAccountName).Metadata.Annotations);
         Assert.DoesNotContain("azure.workload.identity/use", gateway.Labels.Keys);
         Assert.DoesNotMatch("csi|sealer", KubernetesJson.Serialize(gateway.Pod));
-        Assert.Contains(
-            Manifests.WorkloadNamed("compute").Silo.Env, one => one is { Name: "Bloom__Cluster__LocalApprovals", Value: "true" });
+        var compute = Manifests.WorkloadNamed("compute").Silo.Env;
+        Assert.Contains(compute, one => one is { Name: "Bloom__Roles", Value: "Compute" });
+        Assert.DoesNotContain(compute, one => one.Name == "Bloom__Cluster__LocalApprovals");
     }
 
     [Fact]   // an overlay on overlays/aks may have any database

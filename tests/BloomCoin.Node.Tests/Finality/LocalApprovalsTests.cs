@@ -10,7 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace BloomCoin.Node.Tests.Finality;
 
-/// <summary>With Bloom:Cluster:LocalApprovals, nothing that a gateway has makes the sealer approve an amendment.</summary>
+/// <summary>By default, nothing that a gateway has makes the sealer approve an amendment.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Trait("Needs", "PostgreSQL")]
 public sealed class LocalApprovalsTests(PostgreSqlServer server)
@@ -42,11 +42,7 @@ public sealed class LocalApprovalsTests(PostgreSqlServer server)
 
         Task<HostedNode> Start(string role) => HostedNode.Start(files.Sealer(0, store) with
         {
-            More =
-            [
-                .. files.Sealer(0, store).More,
-                $"--Bloom:Roles={role}", $"--Bloom:Http:Token={Token}", "--Bloom:Cluster:LocalApprovals=true",
-            ],
+            More = [.. files.Sealer(0, store).More, $"--Bloom:Roles={role}", $"--Bloom:Http:Token={Token}"],
         });
 
         Amendment Draft(ulong feeRate) => new(
