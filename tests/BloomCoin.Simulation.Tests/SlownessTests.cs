@@ -10,6 +10,7 @@ public sealed class SlownessTests
         [.. SlowSetting.Sweep.Select(setting => ($"{setting.Node}", $"{setting.Part}")).Distinct()];
 
     [Theory, InlineData("Reader", "Answers", 100), InlineData("FarReader", "Answers", 60), InlineData("OneOfFour", "Commits", 200)]
+    [InlineData("OneOfFour", "Answers", 150)]
     public void A_slow_node_keeps_up_and_names_its_part(string node, string part, int milliseconds) =>
         Assert.Empty(FindBroken(SlowSetting.Sweep.Single(setting => Is(setting, node, part) && setting.Milliseconds == milliseconds)));
 

@@ -140,6 +140,7 @@ internal sealed class ChainWriter : IDisposable
     /// <summary>Compares the tip with the store's, and publishes the store's if it differs.</summary>
     public Task CheckTip() => WithLock(async () =>
     {
+        Stored.Missing.Forget();   // another writer can store a side branch without moving the tip
         if (!await Stored.MatchesStore() || await _finality.Fence.HasMoved()) await CatchUp();
         return Tip;
     });
@@ -360,6 +361,7 @@ internal sealed class ChainWriter : IDisposable
         if (run.Signatures.Any && !(await VerifyWithoutLock(run) && first.IsJudgedBy(_parameters))) return null;
         if (!await (run.Blocks.Count > 0 ? Commit(branch, run, source, batch) : Stored.MatchesStore())) return await StartOver();
 
+        Stored.Missing.Forget();
         _finality.NoteStored(run.Blocks, batch?.IsSealedHere == true);
         var rest = candidates[run.Blocks.Count..];
         return new(run.Blocks.Count, true, run.Violation is null ? null : _refusals.Refuse(run.Trial.Height + 1, rest, run.Violation));

@@ -27,6 +27,8 @@ internal sealed class StoredTip(
 
     public required NewestBlocks Newest { get; init; }
 
+    public MissingBlocks Missing { get; } = new(store);
+
     /// <summary>Whether the store may have another tip, because a call has failed. It is read again before anything is decided.</summary>
     public bool IsUncertain { get; set; }
 
@@ -134,6 +136,7 @@ internal sealed class StoredTip(
         var before = _published is null ? (Hash256?)null : Best.Hash;
         Readings++;
         branches.Clear();
+        Missing.Forget();
         Best = await branches.Find(tip.Hash) ?? throw new InvalidOperationException($"the store has no block for its tip {tip.Hash}");
         if (before != Best.Hash) log.TipLoaded(Best.Height, Best.Hash);
     }

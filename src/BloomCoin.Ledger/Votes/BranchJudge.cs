@@ -22,7 +22,7 @@ internal sealed class BranchJudge(
 
     private NetworkDefinition Network => parameters.Definition!;
 
-    public StoredTree TreeOf(StoredTip tip) => new(tip.Best.Tip, tip.Newest, _ignored, chain, store);
+    public StoredTree TreeOf(StoredTip tip) => new(tip.Best.Tip, tip.Newest, tip.Missing, _ignored, chain, store);
 
     /// <summary>Forgets the ignored blocks if the definition has changed, because its <c>parent</c> may be among them.</summary>
     public void Follow(NetworkDefinition network)

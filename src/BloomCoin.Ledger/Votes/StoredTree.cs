@@ -10,10 +10,12 @@ namespace BloomCoin.Ledger.Votes;
 /// <summary>The stored blocks for the rules of finality. The newest ones are in memory, so an ordinary vote needs no query.</summary>
 /// <param name="tip">The tip of the writer, which holds its lock while the rules read.</param>
 /// <param name="newest">The end of the best chain.</param>
+/// <param name="missing">Finds the headers of other blocks.</param>
 /// <param name="ignored">Blocks that do not descend from the final one.</param>
 /// <param name="chain">The blocks.</param>
 /// <param name="votes">The quorums.</param>
-internal sealed class StoredTree(ChainTip tip, NewestBlocks newest, RecentSet<Hash256> ignored, IChainStore chain, IVoteStore votes)
+internal sealed class StoredTree(
+    ChainTip tip, NewestBlocks newest, MissingBlocks missing, RecentSet<Hash256> ignored, IChainStore chain, IVoteStore votes)
     : IBlockTree
 {
     /// <summary>The number of blocks that one query reads.</summary>
@@ -24,7 +26,7 @@ internal sealed class StoredTree(ChainTip tip, NewestBlocks newest, RecentSet<Ha
     public async Task<TreeBlock?> Find(Hash256 hash)
     {
         if (newest.Find(hash) is { } kept) return Summarise(new BlockId(kept.Height, hash), kept.Header, kept.Sealer);
-        return await chain.FindHeader(hash) is { } header ? Summarise((await chain.ReadOutlines(hash, 1))[0], header.Height) : null;
+        return await missing.FindHeader(hash) is { } header ? Summarise((await chain.ReadOutlines(hash, 1))[0], header.Height) : null;
     }
 
     public async Task<Hash256> FindAncestor(BlockId block, int height)
