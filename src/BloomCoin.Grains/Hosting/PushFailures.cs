@@ -9,14 +9,14 @@ internal sealed class PushFailures(ILogger<GatewayClient> log) : IIncomingGrainC
 {
     public Task Invoke(IIncomingGrainCallContext context) =>
         context is { Grain: IGatewayService, Request: IRequest request } && request.Options.HasFlag(InvokeMethodOptions.OneWay)
-            ? Watch(context.Invoke, log)
+            ? Watch(context)
             : context.Invoke();
 
-    public static async Task Watch(Func<Task> push, ILogger log)
+    private async Task Watch(IIncomingGrainCallContext context)
     {
         try
         {
-            await push();
+            await context.Invoke();
         }
         catch (Exception exception)
         {
