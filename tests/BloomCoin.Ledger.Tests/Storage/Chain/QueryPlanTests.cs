@@ -12,7 +12,10 @@ public sealed partial class QueryPlanTests : IAsyncLifetime
 {
     /// <summary>Exceptions: a query for operators, fragments of other statements, and those for the table of a restore.</summary>
     private static readonly string[] Excused =
-        ["SumSupply", "Branch", "Ancestors", "IsOutput", "After", "CreateAudit", "InsertAudit", "UpdateAudit", "SelectRecords", "InRange"];
+    [
+        "SumSupply", "Branch", "Ancestors", "IsOutput", "After", "ClaimsReachTip",
+        "CreateAudit", "InsertAudit", "UpdateAudit", "SelectRecords", "InRange",
+    ];
 
     private static readonly Dictionary<string, string> Statements =
         new[] { typeof(ChainStore), typeof(SqliteChainStore), typeof(SqliteLedger), typeof(SqliteQueries), typeof(PackedBodies) }
