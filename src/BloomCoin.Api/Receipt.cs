@@ -23,7 +23,10 @@ public sealed record Receipt(
     [JsonPropertyName("amendments"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Amendments { get; init; }
 
-    /// <summary>The bytes of the transaction that the first input spends, which prove the payer; null for a coinbase.</summary>
+    /// <summary>
+    /// The bytes of the transaction that the first input spends, which prove the payer. Null for a coinbase, and on a private network
+    /// unless the caller has asked for it.
+    /// </summary>
     [JsonPropertyName("source"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Source { get; init; }
 }

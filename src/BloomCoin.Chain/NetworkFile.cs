@@ -37,8 +37,7 @@ internal static class NetworkFile
 
     private static NetworkDefinition Parse(ReadOnlySpan<byte> json)
     {
-        using var reader = new StreamReader(new MemoryStream(json.ToArray()));   // removes a byte order mark, and decodes UTF-16
-        var text = reader.ReadToEnd();
+        var text = TextFile.Decode(json);
         if (string.IsNullOrWhiteSpace(text)) throw new FormatException("the file is empty");
         try
         {

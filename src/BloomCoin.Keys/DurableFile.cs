@@ -11,14 +11,20 @@ public static partial class DurableFile
     private const int Interrupted = 4, PermissionDenied = 13, AlreadyExists = 17, InvalidArgument = 22;
     private const int ReadOnly = 0, ExclusiveWithoutWaiting = 2 | 4, LongestPath = 4096;
 
+    /// <summary>Opens a file. Only its owner can read a new one.</summary>
+    public static FileStream OpenPrivate(string path, FileStreamOptions options)
+    {
+        if (!OperatingSystem.IsWindows() && options.Mode != FileMode.Open)
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        return new FileStream(path, options);
+    }
+
     /// <summary>Opens a file for reading and writing, without a buffer, and locks it. Only its owner can read a new one.</summary>
     /// <exception cref="IOException">Another program has locked the file, or its file system has no locks.</exception>
     public static FileStream OpenLocked(string path, FileMode mode)
     {
-        var options = new FileStreamOptions { Mode = mode, Access = FileAccess.ReadWrite, Share = FileShare.None, BufferSize = 0 };
-        if (OperatingSystem.IsWindows()) return new FileStream(path, options);
-        if (mode != FileMode.Open) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        var file = new FileStream(path, options);
+        var file = OpenPrivate(path, new() { Mode = mode, Access = FileAccess.ReadWrite, Share = FileShare.None, BufferSize = 0 });
+        if (OperatingSystem.IsWindows()) return file;
         var error = Call(() => Lock(DescriptorOf(file), ExclusiveWithoutWaiting));
         if (error == 0) return file;
         file.Dispose();
@@ -32,23 +38,13 @@ public static partial class DurableFile
     /// Creates a file that only its owner can read, and returns when it is on the disk. After a crash it is whole or missing.
     /// </summary>
     /// <returns>False if the file exists. It is not changed then.</returns>
-    public static bool TryCreate(string path, ReadOnlySpan<byte> content)
-    {
-        var (whole, partial) = (Path.GetFullPath(path), Path.GetFullPath($"{path}.{Guid.NewGuid():N}.partial"));
-        bool isCreated;
-        try
-        {
-            using (var file = OpenLocked(partial, FileMode.CreateNew)) Append(file, content);
-            isCreated = TryRename(partial, whole);
-        }
-        finally
-        {
-            File.Delete(partial);
-        }
+    public static bool TryCreate(string path, ReadOnlySpan<byte> content) => Write(path, content, replaces: false);
 
-        FlushName(whole);
-        return isCreated;
-    }
+    /// <summary>
+    /// Creates or replaces a file that only its owner can read, and returns when it is on the disk. After a crash it is the old or the new
+    /// file. A symbolic link at the path is replaced itself, so no other file changes.
+    /// </summary>
+    public static void Replace(string path, ReadOnlySpan<byte> content) => Write(path, content, replaces: true);
 
     /// <summary>Adds bytes to the end of a file from <see cref="OpenLocked"/>, and returns when they are on the disk.</summary>
     /// <remarks>After a failure they are removed, because the next reader would find them in the cache and take them for stored.</remarks>
@@ -103,6 +99,27 @@ public static partial class DurableFile
         // .NET would remove ".." from the target as text, which is wrong in a folder that is a link itself.
         var target = new byte[LongestPath];
         return RealPath(link.FullName, target) == 0 ? path : Encoding.UTF8.GetString(target, 0, target.IndexOf((byte)0));
+    }
+
+    /// <remarks>The temporary name is random and must be new, so nobody can plant a link there.</remarks>
+    private static bool Write(string path, ReadOnlySpan<byte> content, bool replaces)
+    {
+        var (whole, partial) = (Path.GetFullPath(path), Path.GetFullPath($"{path}.{Guid.NewGuid():N}.partial"));
+        var isWritten = true;
+        try
+        {
+            using (var file = OpenPrivate(partial, new() { Mode = FileMode.CreateNew, Access = FileAccess.Write, BufferSize = 0 }))
+                Append(file, content);
+            if (replaces) File.Move(partial, whole, overwrite: true);
+            else isWritten = TryRename(partial, whole);
+        }
+        finally
+        {
+            File.Delete(partial);
+        }
+
+        FlushName(whole);
+        return isWritten;
     }
 
     /// <summary>On Unix, File.Move replaces a file that appears after it has looked. It remains for file systems without links.</summary>

@@ -116,8 +116,8 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
         return first;
     }
 
-    public Task<Receipt> GetReceipt(Hash256 txid, CancellationToken cancellation) =>
-        Get($"transactions/{txid}/receipt", ApiJson.Default.Receipt, cancellation);
+    public Task<Receipt> GetReceipt(Hash256 txid, bool withSource, CancellationToken cancellation) =>
+        Get($"transactions/{txid}/receipt{(withSource ? "?source=true" : "")}", ApiJson.Default.Receipt, cancellation);
 
     public async Task<string?> FindTrouble(CancellationToken cancellation) =>
         (await Get("status", ApiJson.Default.StatusFacts, cancellation)).Health is { Reasons: [_, ..] reasons }

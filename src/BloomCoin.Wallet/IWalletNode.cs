@@ -40,7 +40,8 @@ internal interface IWalletNode
     Task<Hash256?> FindFirstPayment(Hash256 payer, Hash256 payee, int fromHeight, int toHeight, CancellationToken cancellation);
 
     /// <summary>Returns the receipt of a transaction. If there is none, the refusal says why.</summary>
-    Task<Receipt> GetReceipt(Hash256 txid, CancellationToken cancellation);
+    /// <remarks>On a private network it has a source only with <paramref name="withSource"/>.</remarks>
+    Task<Receipt> GetReceipt(Hash256 txid, bool withSource, CancellationToken cancellation);
 
     /// <summary>Returns what happens to the payments to an address after a position, until it is cancelled.</summary>
     IAsyncEnumerable<PaymentEventFacts> Follow(Hash256 address, string? after, CancellationToken cancellation);

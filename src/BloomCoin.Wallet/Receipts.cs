@@ -1,11 +1,12 @@
 using System.Buffers;
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
-using System.Text;
 using System.Text.Json;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Keys;
+using BloomCoin.Wallet.Paying;
 
 namespace BloomCoin.Wallet;
 
@@ -72,12 +73,8 @@ public static class Receipts
         try
         {
             Require(file.AsSpan().Count((byte)',') <= MaxValues, $"it has more than {MaxValues} values");
-            using var text = new StreamReader(new MemoryStream(file));
-            text.Peek();   // detects the encoding
-            var start = file.AsSpan().StartsWith(text.CurrentEncoding.Preamble) ? text.CurrentEncoding.Preamble.Length : 0;
-            Require(file.Length <= MaxFileLength / 2 || text.CurrentEncoding is not UTF8Encoding, "it is longer than any receipt");
-            using var json = Encoding.CreateTranscodingStream(
-                new MemoryStream(file, start, file.Length - start), text.CurrentEncoding, Encoding.UTF8);
+            Require(file.Length - file.AsSpan().Count((byte)0) <= MaxFileLength / 2, "it is longer than any receipt");
+            using var json = TextFile.OpenUtf8(file);
             var read = JsonSerializer.Deserialize(json, InAnyCase.Receipt) ?? throw new JsonException();
             _ = Decode(read);
             (receipt, fault) = (read, null);
@@ -95,21 +92,44 @@ public static class Receipts
         }
     }
 
-    /// <summary>Verifies a receipt that may come from anybody. Returns false also if a repair of the network may have undone it.</summary>
+    /// <summary>
+    /// Verifies a receipt that may come from anybody. Returns false also if a repair of the network may have undone it, or if keys that
+    /// are no longer sealers could have forged it.
+    /// </summary>
     /// <param name="receipt">The receipt.</param>
     /// <param name="network">The network, from a definition that you trust: see <see cref="NetworkName.Read"/>.</param>
-    /// <param name="proof">What the receipt proves. After false it is null, unless it has <see cref="ReceiptProof.RestartedAt"/>.</param>
+    /// <param name="proof">
+    /// What the receipt proves. After false it is null, unless it has <see cref="ReceiptProof.RestartedAt"/> or
+    /// <see cref="ReceiptProof.ReplacedAt"/>.
+    /// </param>
     /// <param name="fault">Why it proves nothing.</param>
     public static bool TryVerify(
         this Receipt receipt, ChainParameters network, [NotNullWhen(true)] out ReceiptProof? proof, [NotNullWhen(false)] out string? fault)
     {
+        if (!receipt.HasVotesOfItsTime(network, out proof, out fault)) return false;
+        var ask = $"ask a node with bloom tx {proof.Transaction.Id}";
+        fault = proof switch
+        {
+            { ReplacedAt: { } at } => $"too few of its voters are still sealers from height {at} on, so old keys may have forged it: {ask}",
+            { RestartedAt: { } at } => $"the entry with parent at height {at} may have undone its block: {ask}. "
+                + "If that entry is an amendment, use a definition from bloom network export, which says so",
+            _ => null,
+        };
+        return fault is null;
+    }
+
+    /// <summary>
+    /// Returns whether a receipt has the valid votes of the sealers at its height. That shows on which network its transaction is, but not
+    /// that the transaction is final: those sealers may be replaced, or their branch undone. Only <see cref="TryVerify"/> proves a payment.
+    /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public static bool HasVotesOfItsTime(
+        this Receipt receipt, ChainParameters network, [NotNullWhen(true)] out ReceiptProof? proof, [NotNullWhen(false)] out string? fault)
+    {
         try
         {
-            proof = Verify(receipt, network);
-            fault = proof.RestartedAt is not { } height ? null
-                : $"the entry with parent at height {height} may have undone its block: ask a node with bloom tx {proof.Transaction.Id}. "
-                    + "If that entry is an amendment, use a definition from bloom network export, which says so";
-            return fault is null;
+            (proof, fault) = (Verify(receipt, network), null);
+            return true;
         }
         catch (FormatException wrong)
         {
@@ -150,22 +170,27 @@ public static class Receipts
             $"its block {receipt.Height} was undone: the definition names another one as parent");
 
         var (height, time) = (receipt.Height - headers.Count + 1, DateTimeOffset.FromUnixTimeSeconds(header.Timestamp));
+        var spent = transaction.Inputs[0].Spends;
+        var earlier = source is null ? null : ReadSource(spent, source);
         return new ReceiptProof(transaction, height, time, signers)
         {
-            Payer = source is null ? null : ReadPayer(transaction.Inputs[0].Spends, source),
-            ReplacedAt = schedule.Terms.FirstOrDefault(term => term.From > receipt.Height
-                && (term.List.Quorum != list.Quorum || !term.List.Sealers.SequenceEqual(list.Sealers)))?.From,
+            Payer = earlier?.Outputs[(int)spent.Index].Address,
+            SourceOutputs = earlier is null ? [] : [.. Claim.ReadOutputs(earlier)],
+            ReplacedAt = schedule.Terms.Reverse().TakeWhile(term => MayBeForged(term.List)).LastOrDefault()?.From,
             RestartedAt = definition!.Changes.FirstOrDefault(entry => entry.Height - 1 > receipt.Height && MayBeRepair(entry))?.Height,
         };
+
+        // A forger chooses the height, and may have every retired key and those of as many present sealers as may lie.
+        bool MayBeForged(SealerList later) => signers.Count(later.Contains) <= later.MayLie;
 
         bool MayBeRepair(SealerChange entry) =>
             entry is { Parent: not null, IsAmendment: false } && definition!.Amendments.All(proof => proof.Block != entry.Parent);
     }
 
-    /// <summary>Returns the owner of an output. The txid in the input proves the bytes of the transaction that has made it.</summary>
-    private static Hash256 ReadPayer(OutPoint spent, byte[] bytes) =>
+    /// <summary>Returns the transaction that has made an output. The txid in the input proves its bytes.</summary>
+    private static Transaction ReadSource(OutPoint spent, byte[] bytes) =>
         Transaction.TryParse(bytes, out var source, out _) && source.Id == spent.TxId && spent.Index < source.Outputs.Count
-            ? source.Outputs[(int)spent.Index].Address
+            ? source
             : throw new FormatException("source is not the transaction that the first input spends");
 
     /// <summary>Completes a trusted definition by the amendments of a receipt.</summary>
@@ -249,26 +274,25 @@ public sealed record ReceiptProof(Transaction Transaction, int Height, DateTimeO
     public Hash256? Payer { get; init; }
 
     /// <summary>Who was paid, with the references. If <see cref="Payer"/> is null, the change is among them.</summary>
-    public IReadOnlyList<Payee> Payees => [.. ReadOutputs().Where(output => !IsChange(output))];
+    public IReadOnlyList<Payee> Payees => [.. Claim.ReadOutputs(Transaction).Where(output => !IsChange(output))];
 
     /// <summary>The units that return to the payer without a reference; 0 if <see cref="Payer"/> is null.</summary>
-    public UInt128 Change => Paying.Funds.Sum(ReadOutputs().Where(IsChange));
+    public UInt128 Change => Funds.Sum(Claim.ReadOutputs(Transaction).Where(IsChange));
+
+    /// <summary>Whom <see cref="Receipt.Source"/> has paid. The receipt discloses them, but they are no part of its payment.</summary>
+    public IReadOnlyList<Payee> SourceOutputs { get; init => field = value ?? []; } = [];
 
     /// <summary>
-    /// The height from which the definition has other sealers or another quorum; null if it has none. Keys are replaced when they are
-    /// stolen, and the receipt is only as good as the keys that have signed it.
+    /// The height from which the voters who are still sealers no longer outnumber the sealers that may lie; null if they do. The votes are
+    /// valid, but a thief of old keys could have made them. Only a node can tell.
     /// </summary>
     public int? ReplacedAt { get; init; }
 
     /// <summary>
-    /// The height of a repair whose <c>parent</c> is above the receipt's last header; null if the receipt is verified. The votes are
+    /// The height of a repair whose <c>parent</c> is above the receipt's last header; null if there is none. The votes are
     /// valid, but their block may be on the branch that lost. Only a node can tell.
     /// </summary>
     public int? RestartedAt { get; init; }
 
     private bool IsChange(Payee output) => output.Address == Payer && output.Reference is null;
-
-    private IEnumerable<Payee> ReadOutputs() => Transaction.Outputs
-        .Zip(PaymentReference.ReadAll(Transaction.Outputs), (output, text) => new Payee(output.Address, output.Amount, text))
-        .Where(payee => payee.Amount > 0);
 }

@@ -52,7 +52,7 @@ internal abstract class NodeStub : IWalletNode
 
     public virtual Task<bool> HasFeeRate(int height, CancellationToken cancellation) => Task.FromResult(false);
 
-    public Task<Receipt> GetReceipt(Hash256 txid, CancellationToken cancellation) =>
+    public Task<Receipt> GetReceipt(Hash256 txid, bool withSource, CancellationToken cancellation) =>
         throw new NodeException("there are no votes") { Status = HttpStatusCode.NotFound };
 
     public Task<bool> HasVotes(int height, CancellationToken cancellation) => Task.FromResult(false);

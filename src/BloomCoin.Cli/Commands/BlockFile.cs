@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.IO.Pipelines;
+using BloomCoin.Keys;
 
 namespace BloomCoin.Cli.Commands;
 
@@ -18,16 +19,18 @@ public static class BlockFile
         ? (Console.OpenStandardInput(), null)
         : Open("read", path, () => new FileStream(path, new FileStreamOptions { Share = FileShare.ReadWrite, BufferSize = Buffer, Options = FileOptions.SequentialScan }));
 
-    /// <summary>Opens a file for writing, and keeps its content. The stream of a pipe cannot seek.</summary>
+    /// <summary>Opens a file for writing, and keeps its content. Only its owner can read a new one. A pipe cannot seek.</summary>
     public static (Stream? File, string? Fault) OpenWrite(string path) => IsOutput(path)
         ? (new BufferedStream(Console.OpenStandardOutput(), Buffer), null)
         : Open("write", path, () =>
         {
-            var mode = FileMode.OpenOrCreate;
-            var pipe = new FileStream(path, mode, FileAccess.Write, FileShare.Read, Buffer);   // a pipe that is also open for reading never ends
+            var pipe = OpenFor(FileAccess.Write);   // a pipe that is also open for reading never ends
             if (!pipe.CanSeek) return pipe;
             pipe.Dispose();
-            return new FileStream(path, mode, FileAccess.ReadWrite, FileShare.Read, Buffer);
+            return OpenFor(FileAccess.ReadWrite);
+
+            FileStream OpenFor(FileAccess access) =>
+                DurableFile.OpenPrivate(path, new() { Mode = FileMode.OpenOrCreate, Access = access, BufferSize = Buffer });
         });
 
     /// <summary>Returns the content of a file, which may be compressed with gzip.</summary>

@@ -11,14 +11,24 @@ namespace BloomCoin.Client;
 public static class ReceiptReading
 {
     /// <summary>Returns the receipt of a final transaction; or null, and why the node has none.</summary>
+    /// <remarks>On a private network it has no <see cref="Receipt.Source"/>, because that discloses a second transaction.</remarks>
+    public static Task<(Receipt? Receipt, string? WhyNot)> FindReceipt(
+        this IChainClient chain, Hash256 txid, CancellationToken cancellation = default) =>
+        chain.FindReceipt(txid, withSource: false, cancellation);
+
+    /// <summary>Returns the receipt of a final transaction; or null, and why the node has none.</summary>
+    /// <param name="chain">The node's chain.</param>
+    /// <param name="txid">The transaction.</param>
+    /// <param name="withSource">Whether it has <see cref="Receipt.Source"/> on a private network too.</param>
+    /// <param name="cancellation">Ends the wait.</param>
     public static async Task<(Receipt? Receipt, string? WhyNot)> FindReceipt(
-        this IChainClient chain, Hash256 txid, CancellationToken cancellation = default)
+        this IChainClient chain, Hash256 txid, bool withSource, CancellationToken cancellation = default)
     {
         if (await chain.FindBlockOf(txid, cancellation) is not { } block)
             return (null, $"transaction {txid} is in no block of the best chain");
         if (block.Height == 0) return (null, "the coins that exist from the start need no receipt: the definition has them");
         if (block.Confirmations is { IsFinal: false }) return (null, Invariant($"block {block.Height} is not final yet"));
-        if (await chain.FindReceiptVotes(block.Height, cancellation) is not var (commits, amendments))
+        if (await chain.FindReceiptVotes(block.Height, cancellation) is not (var commits, var amendments) votes)
         {
             return (null, block.Confirmations?.Quorum is null
                 ? Invariant($"block {block.Height} is final without votes, and only votes make a receipt")
@@ -37,7 +47,7 @@ public static class ReceiptReading
         var transactions = block.Parse().Transactions;
         var index = transactions.TakeWhile(transaction => transaction.Id != txid).Count();
         var receipt = Receipts.Create((await chain.GetIdentity(cancellation)).Genesis, transactions, index, headers, commits);
-        if (transactions[index] is { CreatesCoins: false, Inputs: [var first, ..] }
+        if ((withSource || votes.IsPublic) && transactions[index] is { CreatesCoins: false, Inputs: [var first, ..] }
             && await chain.FindTransaction(first.Spends.TxId, cancellation) is { } source)
             receipt = receipt with { Source = Convert.ToHexStringLower(source.Bytes) };
         return (receipt.WithAmendments(amendments), null);

@@ -130,9 +130,9 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
         return first;
     }
 
-    public async Task<Receipt> GetReceipt(Hash256 txid, CancellationToken cancellation)
+    public async Task<Receipt> GetReceipt(Hash256 txid, bool withSource, CancellationToken cancellation)
     {
-        var (receipt, whyNot) = await Translate(node.Chain.FindReceipt(txid, cancellation));
+        var (receipt, whyNot) = await Translate(node.Chain.FindReceipt(txid, withSource, cancellation));
         if (receipt is null) await ThrowIfBehind(cancellation);
         return receipt ?? throw new NodeException($"there is no receipt: {whyNot}") { Status = HttpStatusCode.NotFound };
     }

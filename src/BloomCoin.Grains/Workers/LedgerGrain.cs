@@ -150,7 +150,10 @@ internal sealed class LedgerGrain(
         var repair = network.Changes.LastOrDefault(entry => entry.Height - 1 - commits.Ballot.Height is > 0 and <= RepairReach
             && entry.Parent is { } parent && network.Amendments.All(proof => proof.Block != parent));
         if (repair is not null && await FindCommits(repair.Height - 1) is { } later && later.Ballot.Block == repair.Parent) commits = later;
-        return new ReceiptVotes(commits, [.. network.Amendments.Where(proof => proof.Height < commits.Ballot.Height)]);
+        return new ReceiptVotes(commits, [.. network.Amendments.Where(proof => proof.Height < commits.Ballot.Height)])
+        {
+            IsPublic = network.Members is null,
+        };
     }
 
     /// <remarks>Every transaction has an output 0, and the store keeps outputs after they are spent, each with the height of its block.</remarks>

@@ -24,7 +24,8 @@ internal sealed class SharedReceipts(IWalletNode node, Hash256 payer)
 
     /// <summary>Returns the receipt of a final transaction. If there is none, the refusal says why.</summary>
     public async Task<Receipt> Get(PayoutPart part, CancellationToken cancellation) =>
-        await TryMake(part.Transaction, part.Block!.Hash, cancellation) ?? await node.GetReceipt(part.Transaction.Id, cancellation);
+        await TryMake(part.Transaction, part.Block!.Hash, cancellation)
+        ?? await node.GetReceipt(part.Transaction.Id, withSource: false, cancellation);
 
     private static async Task<T?> OrNull<T>(Func<Task<T?>> ask)
         where T : class
@@ -48,7 +49,7 @@ internal sealed class SharedReceipts(IWalletNode node, Hash256 payer)
             if (!_blocks.TryGetValue(hash, out wanted)) _blocks.Add(hash, wanted = new());
             if (_blocks.Count > MostBlocks) _blocks.RemoveAt(0);
             if (++wanted.Calls <= Gathering.MostAlone) return null;
-            wanted.Sample ??= OrNull<Receipt>(async () => await node.GetReceipt(transaction.Id, CancellationToken.None));
+            wanted.Sample ??= OrNull<Receipt>(async () => await node.GetReceipt(transaction.Id, withSource: false, CancellationToken.None));
         }
 
         if (await wanted.Sample.WaitAsync(cancellation) is not { Path.Count: var levels } sample) return null;
@@ -60,14 +61,15 @@ internal sealed class SharedReceipts(IWalletNode node, Hash256 payer)
 
         if (await wanted.Tree.WaitAsync(cancellation) is not { } tree || !tree.Places.TryGetValue(transaction.Id, out var index))
             return null;
-        var source = await FindSource(transaction.Inputs[0].Spends.TxId, wanted).WaitAsync(cancellation);
-        return source is null ? null : sample with
+        var receipt = sample with
         {
             Transaction = Convert.ToHexStringLower(transaction.Bytes.Span),
             Index = index,
             Path = [.. tree.Hashes.PathOf(index).Select(neighbour => $"{neighbour}")],
-            Source = Convert.ToHexStringLower(source),
         };
+        if (sample.Source is null) return receipt;   // the network is private
+        var source = await FindSource(transaction.Inputs[0].Spends.TxId, wanted).WaitAsync(cancellation);
+        return source is null ? null : receipt with { Source = Convert.ToHexStringLower(source) };
     }
 
     private Task<byte[]?> FindSource(Hash256 txid, Wanted block)

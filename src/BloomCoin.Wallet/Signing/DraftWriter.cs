@@ -126,7 +126,7 @@ internal sealed class DraftWriter(Payer payer, string id, Rounds rounds, Cancell
     {
         try
         {
-            var receipt = await payer.Node.GetReceipt(txid, cancellation);
+            var receipt = await payer.Node.GetReceipt(txid, withSource: false, cancellation);
             return JsonSerializer.SerializeToElement(receipt with { Source = null }, ApiJson.Default.Receipt);
         }
         catch (NodeException missing) when (missing.Status == HttpStatusCode.NotFound)

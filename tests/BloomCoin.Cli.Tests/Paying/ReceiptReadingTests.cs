@@ -44,6 +44,14 @@ public sealed class ReceiptReadingTests : IDisposable
     }
 
     [Fact]
+    public async Task On_a_private_network_a_receipt_has_its_source_only_on_request()
+    {
+        (_node.Commits, _node.IsPrivate) = (Commit(Height, _node.Best[Height]), true);
+        var (plain, asked) = (await _node.FindReceipt(Payment.Id), await _node.FindReceipt(Payment.Id, withSource: true));
+        Assert.Equal((null, Convert.ToHexStringLower(Source.Bytes.Span)), (plain.Receipt!.Source, asked.Receipt!.Source));
+    }
+
+    [Fact]
     public async Task The_node_says_why_there_is_none()
     {
         Assert.Equal("block 1995 is final without votes, and only votes make a receipt", await WhyNot());

@@ -53,6 +53,7 @@ public sealed class ReceiptTests : IDisposable
     public async Task A_receipt_with_its_source_proves_the_payer_and_calls_the_change_change()
     {
         var (receipt, proves) = (Vectors["receipt_with_source"]!, Vectors["receipt_with_source_proves"]!);
+        Assert.True(Transaction.TryParse(Convert.FromHexString((string)receipt["source"]!), out var source, out _));
         Assert.Equal(0, await Verify(receipt.ToJsonString(), Definition));
         Assert.EndsWith(
             $"""
@@ -60,6 +61,8 @@ public sealed class ReceiptTests : IDisposable
             payee            {Definition.Sealers[1]} 12.50000000 SHOP
               reference      INV-43
             change           {Amount.Format((ulong)proves["change"]!)} SHOP
+            source           the receipt also discloses the earlier transaction that gave the payer its coin
+            {string.Join('\n', source.Outputs.Select(output => $"  discloses      {output.Address} {Amount.Format(output.Amount)} SHOP"))}
 
             """.ReplaceLineEndings(),
             _app.Output, StringComparison.Ordinal);
@@ -124,11 +127,70 @@ public sealed class ReceiptTests : IDisposable
     }
 
     [Fact]
-    public async Task A_receipt_of_sealers_that_were_replaced_later_comes_with_a_warning()
+    public async Task A_receipt_survives_the_replacement_of_one_voter_but_not_of_all()
     {
-        var changed = Definition with { Changes = [new SealerChange(100, [.. Definition.Sealers.Skip(1), TestBlocks.Bob])] };
-        Assert.Equal(0, await Verify(Vectors["receipt"]!.ToJsonString(), changed));
-        Assert.StartsWith("the sealers or their quorum change at height 100", _app.Fact("warning"), StringComparison.Ordinal);
+        var voters = Valid.Votes.Select(vote => Hash256.Parse(vote.Key)).ToList();
+        Assert.Equal(0, await Verify(Vectors["receipt"]!.ToJsonString(), From100(voters[0], TestBlocks.Alice, TestBlocks.Bob)));
+        Assert.DoesNotContain("warning", _app.Output, StringComparison.Ordinal);
+
+        var replaced = From100(Definition.Sealers.Except(voters).Single(), TestBlocks.Alice, TestBlocks.Bob);
+        Assert.Equal(1, await Verify(Vectors["receipt"]!.ToJsonString(), replaced));
+        Assert.EndsWith(
+            $"from height 100 on, so old keys may have forged it: ask a node with bloom tx {Vectors["receipt_proves"]!["txid"]}",
+            _app.Error.TrimEnd(), StringComparison.Ordinal);
+
+        static NetworkDefinition From100(params Hash256[] sealers) => Definition with { Changes = [new SealerChange(100, sealers)] };
+    }
+
+    [Fact]
+    public void Retired_keys_and_the_tolerated_liars_forge_no_receipt_at_any_height_and_one_more_sealer_is_believed()
+    {
+        var (random, keys) = (new Random(16), Enumerable.Range(0, 9).Select(_ => PrivateKey.Generate()).ToArray());
+        var (refused, believed) = (0, 0);
+        for (var round = 0; round < 150; round++)
+        {
+            var lists = Enumerable.Range(0, random.Next(2, 5)).Select(_ => DrawList()).ToList();
+            var definition = Definition with
+            {
+                Sealers = lists[0].Sealers,
+                Quorum = lists[0].Quorum,
+                Changes = [.. lists.Skip(1).Select((list, at) => new SealerChange(10 * (at + 1), list.Sealers) { Quorum = list.Quorum })],
+            };
+            var (network, present) = (ChainParameters.Sealed(definition), Shuffle().ToLookup(key => lists[^1].Contains(key.Address)));
+            var tolerated = (2 * lists[^1].Quorum) - lists[^1].Sealers.Count - 1;
+            foreach (var (term, list) in lists.Index())
+            {
+                var height = (10 * term) + random.Next(1, 10);
+                var forged = Forge([.. present[false], .. present[true].Take(tolerated)]);
+                Assert.False(forged.TryVerify(network, out _, out _), $"round {round}, height {height}");
+                if (forged.HasVotesOfItsTime(network, out _, out _)) refused++;
+
+                // The rule refuses no more than it must.
+                PrivateKey[] staying = [.. present[true].Where(key => list.Contains(key.Address)).Take(tolerated + 1)];
+                var honest = Forge([.. present[false], .. staying]);
+                if (staying.Length <= tolerated || !honest.HasVotesOfItsTime(network, out _, out _)) continue;
+                Assert.True(honest.TryVerify(network, out _, out var fault), $"round {round}: {fault}");
+                believed++;
+
+                Receipt Forge(PrivateKey[] voters)
+                {
+                    var (block, header, commits) = Seal(network, height, list, voters is [] ? [keys[0]] : voters, carried: null);
+                    var receipt = Receipts.Create(network.GenesisHash, block.Transactions, 0, [header], commits);
+                    return voters is [] ? receipt with { Votes = [] } : receipt;
+                }
+            }
+        }
+
+        Array.ForEach(keys, key => key.Dispose());
+        Assert.True(refused > 50 && believed > 50, $"{refused} forgeries had valid votes, and {believed} receipts were believed");
+
+        PrivateKey[] Shuffle() => [.. keys.OrderBy(_ => random.Next())];
+
+        SealerList DrawList()
+        {
+            var count = random.Next(1, 8);
+            return new SealerList(random.Next((count / 2) + 1, count + 1), Shuffle().Take(count).Select(key => key.Address));
+        }
     }
 
     [Fact]

@@ -73,7 +73,12 @@ internal sealed partial class FakeNode :
     Task<MinerState?> IMinersClient.GetState(int number, CancellationToken cancellation) => GetMiner(number, cancellation);
 
     async Task<ReceiptVotes?> IChainClient.FindReceiptVotes(int height, CancellationToken cancellation) =>
-        await ((IChainClient)this).FindCommits(height, cancellation) is { } commits ? new ReceiptVotes(commits, []) : null;
+        await ((IChainClient)this).FindCommits(height, cancellation) is { } commits
+            ? new ReceiptVotes(commits, []) { IsPublic = !IsPrivate }
+            : null;
+
+    /// <summary>Whether the network has a list of members.</summary>
+    public bool IsPrivate { get; set; }
 
     Task<PeerList> IPeersClient.ListPage(PeerOrder order, bool descending, int offset, int count, CancellationToken cancellation) =>
         offset == 0 ? GetPeers(order, descending, count, cancellation) : throw new NotSupportedException();

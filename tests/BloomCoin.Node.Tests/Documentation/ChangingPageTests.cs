@@ -114,7 +114,8 @@ public sealed class ChangingPageTests : IDisposable
         var receipt = await GetReceipt(network, 0);
         var exported = NetworkDefinition.Parse(Encoding.UTF8.GetBytes(await Run(network[0], "network", "export")));
         var (one, two) = (receipt.Amendments![0], receipt.Amendments[1]);
-        Assert.All([first, exported], file => Assert.Equal((true, true), (IsValid(before, file), IsValid(receipt, file))));
+        Assert.All([first, exported], file => Assert.True(IsValid(receipt, file)));
+        Assert.Equal((true, false), (IsValid(before, first), IsValid(before, exported)));   // the retired key alone has signed it
         string[][] wrong = [[], [one], [two], [two, one], [one, one, two], [one, two[..^2]], [one, two + "00"]];
         Assert.All(wrong, proofs => Assert.False(IsValid(receipt with { Amendments = proofs }, first)));
         for (var at = 0; at < two.Length; at += 37)

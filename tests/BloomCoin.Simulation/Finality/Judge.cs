@@ -110,7 +110,7 @@ internal sealed class Judge
 
     /// <summary>Judges the votes. The simulated receipts end at their first commits, so a later repair leaves them in doubt.</summary>
     private static string? FindFault(Receipt? receipt, NetworkDefinition network) => receipt is null ? "there is none"
-        : receipt.TryVerify(ChainParameters.Sealed(network), out var proof, out var fault) || proof?.RestartedAt is not null ? null
+        : receipt.HasVotesOfItsTime(ChainParameters.Sealed(network), out _, out var fault) ? null
         : fault;
 
     /// <summary>Returns the block below if a block ends a run of empty ones above an amendment of its list, and else the block.</summary>

@@ -57,12 +57,10 @@ internal sealed record OrderFacts(
     IReadOnlyList<VerifiedPayeeFacts> Pending, int UnsentParts)
 {
     public static OrderFacts Of(string id, OrderStatus status) => new(
-        id, NameOf(status.State), [.. status.Transactions.Select(txid => $"{txid}")], status.Block, [.. status.Paid.Select(FactsOf)],
-        [.. status.Pending.Select(FactsOf)], status.UnsentParts);
+        id, NameOf(status.State), [.. status.Transactions.Select(txid => $"{txid}")], status.Block,
+        [.. status.Paid.Select(VerifiedPayeeFacts.Of)], [.. status.Pending.Select(VerifiedPayeeFacts.Of)], status.UnsentParts);
 
     public static string NameOf(OrderState state) => JsonNamingPolicy.SnakeCaseLower.ConvertName($"{state}");
-
-    private static VerifiedPayeeFacts FactsOf(Payee payee) => new($"{payee.Address}", payee.Amount, payee.Reference);
 }
 
 /// <summary>What bloom send --json prints: an entry for each transaction, in the order of the command line.</summary>
@@ -76,14 +74,17 @@ internal sealed record SentPartFacts(string? Txid, string State, int? Height, st
 
 /// <summary>What bloom verify --json prints about a valid receipt.</summary>
 /// <param name="Sealers">The sealers whose commits are valid.</param>
-/// <param name="ReplacedAt">The height from which the definition has other sealers or another quorum; null if it has none.</param>
 /// <param name="Payer">Null if the receipt does not prove the payer. The change is then among the payees.</param>
 /// <param name="Change">What returns to the payer; null without a payer.</param>
+/// <param name="SourceOutputs">Whom the source has paid, which is no part of this payment; null without a payer.</param>
 internal sealed record VerifiedFacts(
     string Network, string Txid, int Height, string Time, IReadOnlyList<VerifiedPayeeFacts> Payees, IReadOnlyList<string> Sealers,
-    int? ReplacedAt, string? Payer, UInt128? Change);
+    string? Payer, UInt128? Change, IReadOnlyList<VerifiedPayeeFacts>? SourceOutputs);
 
-internal sealed record VerifiedPayeeFacts(string Address, ulong Amount, string? Reference);
+internal sealed record VerifiedPayeeFacts(string Address, ulong Amount, string? Reference)
+{
+    public static VerifiedPayeeFacts Of(Payee payee) => new($"{payee.Address}", payee.Amount, payee.Reference);
+}
 
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,

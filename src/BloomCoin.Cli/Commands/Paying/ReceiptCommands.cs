@@ -11,7 +11,7 @@ public static class ReceiptCommand
 {
     private const string Description = """
         Prints the receipt of a final transaction as JSON. It proves the payment to anybody who has the definition of the network: see
-        bloom verify. Only networks whose sealers vote have receipts.
+        bloom verify. Only networks whose sealers vote have receipts. A receipt discloses its whole transaction, with all rows of a table.
         """;
 
     private const string Example = "bloom receipt 4f3c5cfd1ee64b0df4cbb7d2f0d49c0ce3b9c2d3a5e6f7081920a1b2c3d4e5f6";
@@ -26,10 +26,16 @@ public static class ReceiptCommand
             Description = "The 64 hexadecimal digits of the transaction id.",
             CustomParser = result => HashParser.Parse(result, "a transaction id"),
         };
-        var command = new Verb("receipt", Description, Example) { txid, new JsonOption("Changes nothing: a receipt is always JSON.") };
+        var source = new Option<bool>("--source")
+        {
+            Description = "Prove the payer on a private network too. That discloses the whole transaction which gave the payer its coin.",
+        };
+        var json = new JsonOption("Changes nothing: a receipt is always JSON.");
+        var command = new Verb("receipt", Description, Example) { txid, source, json };
         command.SetAction((parsed, cancellation) => NodeCommand.Run(context, node, parsed, async api =>
         {
-            var receipt = await api.Get($"transactions/{parsed.GetValue(txid)}/receipt?wait={Wait}", ApiJson.Default.Receipt, cancellation);
+            var path = $"transactions/{parsed.GetValue(txid)}/receipt?wait={Wait}{(parsed.GetValue(source) ? "&source=true" : "")}";
+            var receipt = await api.Get(path, ApiJson.Default.Receipt, cancellation);
             return context.Show(JsonSerializer.Serialize(receipt, ApiJson.Indented.Receipt));
         }, cancellation));
         return command;
@@ -41,8 +47,8 @@ public static class VerifyCommand
 {
     private const string Description = """
         Verifies a receipt without a node, and prints who has paid whom, how much, what for, and when. Ends with 1 and the reason if the
-        receipt is false or a repair of the network may have undone it, and with 2 if the file cannot be read as a receipt. The same
-        receipt can be shown twice: compare its reference with your order.
+        receipt is false, if replaced sealers could have forged it, or if a repair of the network may have undone it. Ends with 2 if the
+        file cannot be read as a receipt. The same receipt can be shown twice: compare its reference with your order.
         """;
 
     private const string Example = "bloom verify receipt.json shop/network.json";
@@ -84,9 +90,9 @@ public static class VerifyCommand
         context.Symbol = network.Symbol;
         var facts = new VerifiedFacts(
             network.Name, proof.Transaction.Id.ToString(), proof.Height, UtcTime.Format(proof.Time),
-            [.. proof.Payees.Select(payee => new VerifiedPayeeFacts(payee.Address.ToString(), payee.Amount, payee.Reference))],
-            [.. proof.Sealers.Select(key => key.ToString())], proof.ReplacedAt, proof.Payer?.ToString(),
-            proof.Payer is null ? null : proof.Change);
+            [.. proof.Payees.Select(VerifiedPayeeFacts.Of)],
+            [.. proof.Sealers.Select(key => key.ToString())], proof.Payer?.ToString(), proof.Payer is null ? null : proof.Change,
+            proof.Payer is null ? null : [.. proof.SourceOutputs.Select(VerifiedPayeeFacts.Of)]);
         return context.Show(facts, PayingJson.Default.VerifiedFacts, asJson, Write);
     }
 
@@ -105,9 +111,9 @@ public static class VerifyCommand
         }
 
         if (facts.Change > UInt128.Zero) sheet.Add("change", sheet.Coins(facts.Change.Value));
-        if (facts.ReplacedAt is { } height)
-            sheet.Add(
-                "warning",
-                $"the sealers or their quorum change at height {height}: if keys were stolen, the thief can make such a receipt");
+        if (facts.SourceOutputs is null) return;
+        sheet.Add("source", "the receipt also discloses the earlier transaction that gave the payer its coin");
+        foreach (var output in facts.SourceOutputs)
+            sheet.Add("  discloses", $"{sheet.Address(output.Address)} {sheet.Coins(output.Amount)} {output.Reference}".TrimEnd());
     }
 }

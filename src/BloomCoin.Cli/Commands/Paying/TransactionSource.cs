@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Text;
 using BloomCoin.Chain;
 using BloomCoin.Keys;
 
@@ -54,8 +53,7 @@ public static class TransactionSource
     /// <returns>The bytes of the transaction; null if the file contains another text.</returns>
     private static ReadOnlyMemory<byte>? FromFile(ReadOnlyMemory<byte> content)
     {
-        using var text = new StreamReader(new MemoryStream(content.ToArray()), Encoding.Latin1);   // heeds a byte order mark
-        if (TryFromHex(text.ReadToEnd(), out var bytes)) return bytes;
+        if (TryFromHex(TextFile.Decode(content.Span), out var bytes)) return bytes;
         if (content.Span.Contains((byte)0)) return content;
         return null;
     }

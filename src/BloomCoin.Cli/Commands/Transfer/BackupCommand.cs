@@ -76,9 +76,10 @@ public static class BackupCommand
     /// <summary>Fetches a backup and returns its label. Writes it to the file only if it has at least a height.</summary>
     private static async Task<BackupLabel> Save(NodeApi node, string path, int least, CancellationToken cancellation)
     {
-        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.ReadWrite, Share = FileShare.None };
-        if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        await using var file = new FileStream(path + ".partial", options);
+        // A killed backup leaves this name behind, and so can somebody who plants a link to another file.
+        File.Delete(path + ".partial");
+        await using var file = DurableFile.OpenPrivate(
+            path + ".partial", new() { Mode = FileMode.CreateNew, Access = FileAccess.ReadWrite, Share = FileShare.None });
         try
         {
             await using (var backup = await NodeBackup.Open(node.Reader, cancellation)) await backup.CopyToAsync(file, cancellation);
