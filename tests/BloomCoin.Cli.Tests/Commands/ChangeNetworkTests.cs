@@ -1,5 +1,7 @@
 using System.Runtime.Versioning;
 using BloomCoin.Chain;
+using BloomCoin.Chain.Finality;
+using BloomCoin.Cli.Commands.Network;
 using BloomCoin.Cli.Tests.Fakes;
 
 namespace BloomCoin.Cli.Tests.Commands;
@@ -104,19 +106,60 @@ public sealed class ChangeNetworkTests : IDisposable
     }
 
     [Theory]
-    [InlineData(3, "the votes of 3 make a block final for good; 0 may lie", "2 may fail")]
-    [InlineData(4, "the votes of 4 make a block final for good; 2 may lie", "1 may fail", "--quorum", "4")]
-    public async Task A_new_network_has_the_smallest_quorum_unless_told_otherwise(
+    [InlineData(4, "the votes of 4 make a block final for good; 2 may lie", "1 may fail")]
+    [InlineData(3, "the votes of 3 make a block final for good; 0 may lie", "2 may fail", "--quorum", "3")]
+    public async Task A_new_network_has_a_quorum_of_two_thirds_unless_told_otherwise(
         int? quorum, string votes, string fail, params string[] options)
     {
         Assert.Equal(0, await _app.Run(["network", "new", _app.PathOf("five"), "--sealers", "5", .. options]));
         Assert.Equal(quorum, NetworkName.Read(_app.PathOf("five/network.json")).Parameters!.Definition!.Quorum);
         Assert.Contains(votes, _app.Fact("quorum"), StringComparison.Ordinal);
         Assert.EndsWith(fail, _app.Fact("sealers"), StringComparison.Ordinal);
+        Assert.Equal(options.Length == 0, _app.Output.Contains("With --quorum 3, 2 could fail, but 0 could lie", StringComparison.Ordinal));
     }
 
     [Fact]
-    public async Task A_running_network_gets_votes_and_its_smallest_quorum_follows_the_number_of_sealers()
+    public void Every_default_quorum_is_valid_and_only_one_or_three_sealers_tolerate_no_liar()
+    {
+        var lists = Enumerable.Range(1, NetworkDefinition.MaxSealers)
+            .Select(count => new SealerList(Quorums.DefaultFor(count), Enumerable.Repeat(Keys[0], count))).ToList();
+
+        Assert.All(lists, list => Assert.InRange(list.Quorum, NetworkDefinition.SmallestQuorum(list.Sealers.Count), list.Sealers.Count));
+        Assert.Equal([1, 3], lists.Where(list => list.MayLie == 0).Select(list => list.Sealers.Count));
+        Assert.Equal([1, 2, 2, 3, 4, 4, 5, 6, 6, 7], lists.Take(10).Select(list => list.Quorum));
+    }
+
+    [Fact]
+    public async Task Only_another_number_of_sealers_changes_the_quorum()
+    {
+        await File.WriteAllTextAsync(_file, (Definition with { Quorum = 3 }).ToJson());
+        Assert.Equal(0, await _app.Run("network", "change", _file, "--remove", $"{Keys[0]}", "--add", $"{Keys[3]}", "--reward", "1"));
+        Assert.Equal(3, Read().QuorumAt(int.MaxValue));
+
+        Assert.Equal(0, await _app.Run("network", "change", _file, "--add", $"{Keys[0]}", "--quorum", "4"));
+        Assert.Equal(0, await _app.Run("network", "change", _file, "--remove", $"{Keys[0]}", "--remove", $"{Keys[1]}"));
+        Assert.Equal(2, Read().QuorumAt(int.MaxValue));
+    }
+
+    [Fact]
+    public async Task A_change_that_leaves_no_tolerated_liar_needs_its_quorum_named_and_a_repair_says_so()
+    {
+        var four = (Definition with { Quorum = 2, Changes = [new SealerChange(5, Keys.Take(4).ToList()) { Quorum = 3 }] }).ToJson();
+        string[] removal = ["network", "change", _file, "--remove", $"{Keys[3]}", "--yes"];
+        await File.WriteAllTextAsync(_file, four);
+
+        Assert.Equal(1, await _app.Run(removal));
+        Assert.Matches("can undo final payments.* --quorum 2, or keep the protection with --quorum 3, which lets 0 ", _app.Error);
+        Assert.Equal(four, await File.ReadAllTextAsync(_file));
+        Assert.Equal(0, await _app.Run([.. removal, "--quorum", "2"]));
+
+        await File.WriteAllTextAsync(_file, four);
+        Assert.True(await _app.Run([.. removal, "--parent", $"{TestBlocks.Chain(10).Last().Hash}"]) == 0, _app.Error);
+        Assert.Contains("Warning: with a quorum of 2 of 3, one sealer that lies", _app.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_running_network_gets_votes_and_its_quorum_follows_the_number_of_sealers()
     {
         Assert.Equal(0, await _app.Run("network", "change", _file, "--quorum", "2"));
         Assert.True(await _app.Run("network", "change", _file, "--add", $"{Keys[3]}") == 0, _app.Error);

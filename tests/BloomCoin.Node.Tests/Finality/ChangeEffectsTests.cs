@@ -40,21 +40,19 @@ public sealed class ChangeEffectsTests(PostgreSqlServer server)
     }
 
     [Fact]
-    public async Task A_fifth_sealer_is_not_proposed_unasked_with_a_quorum_that_bears_no_liar()
+    public async Task A_fifth_sealer_raises_the_quorum_and_the_last_tolerated_liar_goes_only_with_a_named_quorum()
     {
         await using var network = new RelayedNetwork(nodes: 5, plain => plain with { Sealers = [.. plain.Sealers.Take(4)], Quorum = 3 });
         await network.Start(0);
-        string[] propose = ["network", "propose", "--add", $"{network.Files.Keys[4].Address}"];
+        string[] removal = ["network", "propose", "--remove", $"{network.Files.Keys[3].Address}", "--yes"];
 
-        var (code, refusal) = await Bloom.RunAndType(network[0], "n", propose);
+        var (code, refusal) = await Bloom.Run(network[0], removal);
 
-        Assert.True(code == 1 && refusal.EndsWith("with --quorum 4, or add --yes", StringComparison.Ordinal), refusal);
+        Assert.True(code == 1 && refusal.Contains("Accept that with --quorum 2", StringComparison.Ordinal), refusal);
         Assert.Equal("there are no open proposals", await Run(network[0], "network", "proposals"));
-        Assert.DoesNotContain("[y/N]", (await Bloom.RunAndType(network[0], "n", [.. propose, "--quorum", "3"])).Line);
-        var (_, script) = await Bloom.Run(network[0], propose);
-        Assert.Contains("bloom: warning: with 5 sealers and a quorum of 3, 0 may lie", script);
-        Assert.DoesNotContain("[y/N]", script);
-        Assert.Contains("1 of 3 that are needed", await Run(network[0], [.. propose, "--yes"]));
+        Assert.Contains("0 may lie or have their key stolen instead of 1", await Run(network[0], [.. removal, "--quorum", "2"]));
+        Assert.Contains(
+            "5, of which 4 must run", await Run(network[0], "network", "propose", "--add", $"{network.Files.Keys[4].Address}", "--yes"));
     }
 
     [Fact]

@@ -51,7 +51,7 @@ internal static class ChangeNetwork
         };
         var yes = new Option<bool>("--yes") { Description = "Accept a --parent that undoes blocks which the node calls final." };
         var command = new Verb("change", Description, Example) { file };
-        var options = new ChangeOptions(command, "It gives votes to a network that has none.");
+        var options = new ChangeOptions(command, $"It gives votes to a network that has none. {Quorums.DefaultOfChange}");
         foreach (var option in (Option[])[notice, parent, yes]) command.Add(option);
         var members = MemberOptions.AddToChange(command);
         command.Validators.Add(result =>
@@ -102,9 +102,14 @@ internal static class ChangeNetwork
                         return context.End(ExitCode.Refused, $"{path} is not changed: name the final block, or add --yes to undo these");
                 }
 
-                return Write(context, path, imposed, change.Height, blocks: null, string.Join(Environment.NewLine, [.. moves, Meanwhile]));
+                // A repair must not wait for a second attempt, so it only names the lost protection.
+                string[] weaker = Quorums.DescribeLastLiar(definition, change) is { } effect ? [$"Warning: {effect}."] : [];
+                var notes = string.Join(Environment.NewLine, [.. moves, .. weaker, Meanwhile]);
+                return Write(context, path, imposed, change.Height, blocks: null, notes);
             }
 
+            if (!options.HasQuorum(parsed) && Quorums.FindRefusal(definition, change) is { } refusal)
+                return context.End(ExitCode.Refused, $"{path} is not changed: {refusal}");
             var sync = await api.Get("sync", ApiJson.Default.SyncFacts, cancellation);
             var tip = Math.Max(sync.Height, sync.HeaderHeight);
             var (height, late) = Handover.Plan(definition, tip, parsed.GetValue(notice) ?? UsualNotice);

@@ -91,7 +91,7 @@ internal sealed class ChangeOptions
 
         var change = new SealerChange(Height: 0, sealers)
         {
-            Quorum = parsed.GetValue(_quorum) ?? Handover.QuorumFor(network, sealers.Count),
+            Quorum = parsed.GetValue(_quorum) ?? Quorums.AfterChange(network, sealers.Count),
             Reward = parsed.GetValue(_reward),
             FeeRate = parsed.GetValue(_feeRate),
             AddsClaims = parsed.GetValue(_claims) || (parsed.GetValue(_signers) && network.ClaimsFrom is null),

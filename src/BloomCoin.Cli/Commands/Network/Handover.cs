@@ -7,18 +7,6 @@ namespace BloomCoin.Cli.Commands.Network;
 /// <summary>What a change of the definition means for the votes (spec/finality 2 and 5).</summary>
 internal static class Handover
 {
-    /// <summary>
-    /// Returns the quorum for another number of sealers: the smallest if the network has the smallest now. Null if it stays, or if the
-    /// operator must choose.
-    /// </summary>
-    public static int? QuorumFor(NetworkDefinition network, int sealers)
-    {
-        var (now, smallest) = (SealerList.At(network, int.MaxValue), NetworkDefinition.SmallestQuorum(sealers));
-        return now is not null && now.Quorum != smallest && now.Quorum == NetworkDefinition.SmallestQuorum(now.Sealers.Count)
-            ? smallest
-            : null;
-    }
-
     /// <summary>Returns the height for a change, or why it cannot come after the time that was asked for.</summary>
     public static (int Height, string? Fault) Plan(NetworkDefinition network, int tip, TimeSpan notice)
     {

@@ -39,7 +39,7 @@ public static class NetworkCommand
             Required = true,
             CustomParser = result => NumberParser.Parse(result, 1, NetworkDefinition.MaxSealers),
         };
-        var quorum = ChangeOptions.QuorumOption("[default: the smallest, more than half]");
+        var quorum = ChangeOptions.QuorumOption("[default: two thirds of the sealers, rounded up]");
         var blockTime = new Option<TimeSpan?>("--block-time")
         {
             Description = "The mean time between two blocks, 2s to 1h. Choose at least ten times the delay between the nodes. [default: 5s]",
@@ -112,7 +112,7 @@ public static class NetworkCommand
         NewSealers SealersOf(ParseResult parsed) => new(
             parsed.GetValue(sealers),
             [.. (parsed.GetValue(keys) ?? []).Select(key => Hash256.Parse(key))],
-            parsed.GetValue(quorum) ?? NetworkDefinition.SmallestQuorum(parsed.GetValue(sealers)));
+            parsed.GetValue(quorum));
 
         string SymbolOf(ParseResult parsed) => parsed.GetValue(symbol) ?? NetworkDefinition.DefaultSymbol;
     }

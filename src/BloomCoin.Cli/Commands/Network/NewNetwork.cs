@@ -51,7 +51,7 @@ internal sealed record NewCoins(ulong Treasury, IReadOnlyList<TransactionOutput>
 /// <summary>What a new network says about its sealers.</summary>
 /// <param name="Count">Their number.</param>
 /// <param name="Given">Those that have their keys already.</param>
-/// <param name="Quorum">The number whose votes make a block final; null for no votes.</param>
+/// <param name="Quorum">The number whose votes make a block final; null for the default.</param>
 internal sealed record NewSealers(int Count, IReadOnlyList<Hash256> Given, int? Quorum);
 
 /// <summary>Creates the folder of a new network: <c>network.json</c>, <c>sealer-1.key</c> to <c>sealer-N.key</c>, and <c>treasury.key</c> if it owns coins.</summary>
@@ -101,7 +101,7 @@ internal static class NewNetwork
                 name, (uint)context.Time.GetUtcNow().ToUnixTimeSeconds(), (uint)blockTime.TotalSeconds,
                 [.. keys.Select(key => key.Address), .. given], Changes: [], seeds)
             {
-                Quorum = quorum,
+                Quorum = quorum ?? Quorums.DefaultFor(sealers),
                 HasClaims = true,
                 HasSigners = true,
                 Members = members,
@@ -124,7 +124,7 @@ internal static class NewNetwork
                 NetworkFacts.Of(network).WriteTo(sheet);
                 var isInClone = context.Variable(CloneVariable) is not null;
                 context.Output.WriteLine(Explain(folder, chosen, keys.Count, seeds, hasTreasury: coins.Treasury > 0, isInClone));
-                if (minBlockTime is null && quorum is not null) context.Output.WriteLine(FastBlocksHint);
+                if (minBlockTime is null) context.Output.WriteLine(FastBlocksHint);
                 if (minBlockTime is not null && network.Definition!.Reward is null) context.Output.WriteLine(RewardHint);
             });
         }
@@ -153,6 +153,7 @@ internal static class NewNetwork
         var text = new StringBuilder().AppendLine();
         if (sealers == 1) text.AppendLine(OnlySealerNote).AppendLine();
         if (sealers == 2) text.AppendLine("Warning: both sealers must run. When one fails, no block is added. Use one sealer, or three or more.").AppendLine();
+        if (chosen.Quorum is null && Quorums.DescribeDefault(sealers) is { } cost) text.AppendLine(cost).AppendLine();
         foreach (var seed in seeds.Where(IsExample))
             text.AppendLine($"Warning: {seed} is an address for examples, which no machine has. Replace it in {definition} and in the commands below.").AppendLine();
         text.AppendLine(created < sealers ? $"Start each node on a machine of its own, with its own key:{Environment.NewLine}" : $"""
@@ -183,7 +184,8 @@ internal static class NewNetwork
 
             The service of the package reads its settings from /etc/bloomcoin/settings.json.
             Give {definition} to everybody who runs a node. It contains no secret.
-            Keep the keys secret. Each belongs on the machine of its sealer, with a copy in a safe place: whoever has {Needed(chosen)} controls the network.
+            Keep the keys secret. Each belongs on the machine of its sealer, with a copy in a safe place.
+            {DescribePower(sealers, chosen.Quorum ?? Quorums.DefaultFor(sealers))}
             docs/own-network.md says how the nodes find each other, and docs/recovery.md what to do when a key is lost or stolen.
             """).ToString();
     }
@@ -202,10 +204,7 @@ internal static class NewNetwork
         ? Array.Exists(ExampleNetworks, network => network.Contains(address.Address))
         : Array.Exists(ExampleNames, name => $".{seed[..seed.LastIndexOf(':')]}".EndsWith(name, StringComparison.OrdinalIgnoreCase));
 
-    private static string Needed(NewSealers sealers) => sealers.Count switch
-    {
-        1 => "the key",
-        2 => "both",
-        _ => FormattableString.Invariant($"{sealers.Quorum ?? NetworkDefinition.SmallestQuorum(sealers.Count)} of the {sealers.Count}"),
-    };
+    private static string DescribePower(int sealers, int quorum) => sealers == 1 ? "Whoever has the key controls the network."
+        : FormattableString.Invariant($"Whoever has {quorum} of the {sealers} keys controls the network")
+            + (quorum == sealers ? "." : FormattableString.Invariant($", and {(2 * quorum) - sealers} can be enough to undo a final payment."));
 }

@@ -18,9 +18,8 @@ internal static class ProposalCommands
             """;
 
         var command = new Verb("propose", Description, "bloom network propose --fee-rate 100");
-        var options = new ChangeOptions(command, "[default: a smallest quorum follows the number of sealers, and another one stays]");
+        var options = new ChangeOptions(command, Quorums.DefaultOfChange);
         var (members, yes) = (MemberOptions.AddTo(command), YesOption());
-        yes.Description += " Do not ask if fewer sealers may lie afterwards.";
         command.Add(yes);
         command.Validators.Add(result =>
         {
@@ -35,6 +34,8 @@ internal static class ProposalCommands
             var (network, list) = (session.Network, AmendmentRules.FindList(session.Network)!);
             var (entry, fault) = options.Read(parsed, network);
             if (entry is null) return context.End(ExitCode.Unusable, fault!);
+            if (!options.HasQuorum(parsed) && Quorums.FindRefusal(network, entry) is { } refusal)
+                return context.End(ExitCode.Refused, $"nothing was proposed: {refusal}");
             var leaving = MemberOptions.FindLeaving(network, entry);
             var setsMembers = leaving.Count > 0 || members.AreGiven(parsed.CommandResult);
             var (keys, wrong) = setsMembers ? members.Read(parsed, network, leaving) : (null, null);
@@ -51,7 +52,7 @@ internal static class ProposalCommands
                 AddsClaims = entry.AddsClaims,
                 AddsSigners = entry.AddsSigners,
             };
-            return await session.Propose(change, parsed.GetValue(yes), options.HasQuorum(parsed));
+            return await session.Propose(change, parsed.GetValue(yes));
         }, cancellation));
         return command;
     }

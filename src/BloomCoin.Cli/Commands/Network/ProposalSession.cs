@@ -79,7 +79,7 @@ internal sealed class ProposalSession(
         foreach (var id in facts.Voided ?? []) sheet.Add("void", DescribeVoid(id));
     });
 
-    public async Task<int> Propose(NetworkChange change, bool insists, bool hasChosenQuorum)
+    public async Task<int> Propose(NetworkChange change, bool insists)
     {
         try
         {
@@ -101,18 +101,6 @@ internal sealed class ProposalSession(
             Claims = change.AddsClaims ? true : null,
             Signers = change.AddsSigners ? true : null,
         };
-        if (!insists && !hasChosenQuorum && ListAfter(facts) is var after && after.MayLie < Present.MayLie)
-        {
-            var effect = Invariant($"with {after.Sealers.Count} sealers and a quorum of {after.Quorum}, {after.MayLie} may lie or have ")
-                + Invariant($"their key stolen, instead of {Present.MayLie}");
-            var safe = (Present.MayLie + after.Sealers.Count + 2) / 2;
-            var keep = safe <= after.Sealers.Count ? Invariant($"keep the protection with --quorum {safe}, or ") : "";
-            if (!context.HasKeyboard)
-                await context.Error.WriteLineAsync($"bloom: warning: {effect}");   // a script cannot answer
-            else if (!await context.Confirm($"Propose the change, although {effect}?", cancellation))
-                return context.End(ExitCode.Refused, $"nothing was proposed: {keep}add --yes");
-        }
-
         return await Sign(facts, insists, () => node.Post(
             "proposals", facts, ApiJson.Default.NetworkChangeFacts, ApiJson.Default.ProposalFacts, cancellation));
     }
