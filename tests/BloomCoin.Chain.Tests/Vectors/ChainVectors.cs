@@ -25,6 +25,9 @@ internal static class ChainVectors
     /// <summary>tests/vectors/signer-vectors.json: spends under several signers, and records.</summary>
     public static readonly JsonElement Signers = JsonDocument.Parse(File.ReadAllBytes(PathOf("signer-vectors.json"))).RootElement;
 
+    /// <summary>tests/vectors/signature-vectors.json: signatures on which implementations of Ed25519 differ.</summary>
+    public static readonly JsonElement Signatures = JsonDocument.Parse(File.ReadAllBytes(PathOf("signature-vectors.json"))).RootElement;
+
     public static JsonElement Section(string name) => Root.GetProperty(name);
 
     /// <summary>One row per entry, so that each is a test of its own.</summary>
