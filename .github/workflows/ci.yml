@@ -38,7 +38,7 @@ jobs:
           key: releases-${{ hashFiles('tests/releases.txt', 'tests/build-release') }}
       - name: Install micromamba, with which ./dev gets a new OpenSSH
         if: matrix.part == 'shipping'
-        uses: mamba-org/setup-micromamba@v2
+        uses: mamba-org/setup-micromamba@v3
       # The tests of partitions, of the image, of the Debian package and under emulators need root.
       - name: Run .ci/run
         run: |
@@ -56,7 +56,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        system: [windows-2025, macos-15, ubuntu-24.04-arm]
+        system: [windows-2025, macos-26, ubuntu-24.04-arm]
     runs-on: ${{ matrix.system }}
     timeout-minutes: 45
     steps:
