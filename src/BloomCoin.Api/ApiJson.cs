@@ -46,6 +46,7 @@ namespace BloomCoin.Api;
 [JsonSerializable(typeof(ConnectedFacts))]
 [JsonSerializable(typeof(DisconnectedFacts))]
 [JsonSerializable(typeof(ResumedFacts))]
+[JsonSerializable(typeof(FirstStartFacts))]
 [JsonSerializable(typeof(LostFacts))]
 [JsonSerializable(typeof(KnownNodesFacts))]
 [JsonSerializable(typeof(ForgottenFacts))]

@@ -14,7 +14,7 @@ internal static class FirstStartFile
     private const UnixFileMode ReadableForAll =
         UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
 
-    /// <summary>How long the file counts. It stays behind if the operator begins the chain on another machine.</summary>
+    /// <summary>How long the file counts. A snapshot of the disk would bring back the original.</summary>
     public static readonly TimeSpan Lifetime = TimeSpan.FromDays(1);
 
     public static void Create(string folder, Hash256 genesis)

@@ -130,13 +130,6 @@ start_silos() {
     wait_for_silos
 }
 
-# A pod cannot reach the file that permits the first start.
-begin_chain() {
-    local genesis
-    genesis="$(bloom network first-start "$folder/network/network.json" 2>/dev/null)" || return 0
-    eventually "the chain has begun" kube exec deployment/compute --container silo -- bloom network begin "$genesis"
-}
-
 # open_tunnel TARGET: sets node to the URL of a silo's own port.
 open_tunnel() {
     end "$tunnel"
@@ -170,8 +163,9 @@ start_cluster() {
     SECONDS=0 has_started=true
     say "starting PostgreSQL and the silos"
     start_silos
-    begin_chain
     open_tunnel deployment/compute
+    # A pod cannot reach the file that permits the first start.
+    BLOOM_NODE="$node" await "the chain has begun" bloom network begin "$folder/network/network.json"
     pay "$node" "$folder/network/treasury.key"
     say "a payment is final, $SECONDS s after the start"
 }

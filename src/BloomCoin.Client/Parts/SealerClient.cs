@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using BloomCoin.Abstractions;
+using BloomCoin.Chain;
 using BloomCoin.Client.Connection;
 
 namespace BloomCoin.Client;
@@ -9,13 +10,16 @@ namespace BloomCoin.Client;
 public interface ISealerClient
 {
     /// <summary>
-    /// Ends the wait of a sealer that may have forgotten votes of its own, and returns whether it was waiting. If it has forgotten some,
+    /// Ends the wait of a sealer that may have forgotten votes of its own, and returns whether one has ended. If it has forgotten some,
     /// final blocks can be undone: use it only when all sealers were restored, or the others are lost.
     /// </summary>
     Task<bool> Resume(CancellationToken cancellation = default);
 
-    /// <inheritdoc cref="IFinalityGrain.PermitFirstStart"/>
-    Task<bool?> PermitFirstStart(CancellationToken cancellation = default);
+    /// <inheritdoc cref="IFinalityGrain.FindFirstStart"/>
+    Task<FirstStart> FindFirstStart(CancellationToken cancellation = default);
+
+    /// <summary>Lets the only founder begin its chain on the database with an ID. The caller has used up the file for that.</summary>
+    Task<FirstStart> PermitFirstStart(Hash256 nodeId, CancellationToken cancellation = default);
 
     /// <summary>
     /// Lets a sealer that waits stop waiting for one node, which its condition names. Final blocks that exist only on that node can be
@@ -41,8 +45,11 @@ internal sealed class SealerClient(IGrainFactory grains, NodeCalls calls) : ISea
     public Task<bool> Resume(CancellationToken cancellation = default) =>
         calls.Retry(() => Finality.Resume(), cancellation);
 
-    public Task<bool?> PermitFirstStart(CancellationToken cancellation = default) =>
-        calls.Retry(() => Finality.PermitFirstStart(), cancellation);
+    public Task<FirstStart> FindFirstStart(CancellationToken cancellation = default) =>
+        calls.Retry(() => Finality.FindFirstStart(), cancellation);
+
+    public Task<FirstStart> PermitFirstStart(Hash256 nodeId, CancellationToken cancellation = default) =>
+        calls.Retry(() => Finality.PermitFirstStart(nodeId), cancellation);
 
     public Task<LostReport> DeclareLost(string node, CancellationToken cancellation = default) =>
         calls.Retry(() => Finality.DeclareLost(node), cancellation);

@@ -133,7 +133,9 @@ internal sealed class ChainGrain
         return wasWaiting;
     }
 
-    public Task<bool?> PermitFirstStart() => Voting?.PermitFirstStart() ?? Task.FromResult<bool?>(null);
+    public Task<FirstStart> FindFirstStart() => Voting?.FindFirstStart() ?? Task.FromResult(new FirstStart(FirstStartState.None, null));
+
+    public Task<FirstStart> PermitFirstStart(Hash256 nodeId) => Voting?.PermitFirstStart(nodeId) ?? FindFirstStart();
 
     public async Task<LostReport> DeclareLost(string node)
     {

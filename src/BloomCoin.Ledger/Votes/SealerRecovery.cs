@@ -57,7 +57,7 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
         || (DateTimeOffset.FromUnixTimeSeconds(block.Block.Header.Timestamp) <= _started + SealerWait.ClockMargin
             && SealerList.At(network, block.Height) is not null);
 
-    /// <summary>Lets the next step end the sealer's wait.</summary>
+    /// <summary>Lets the next step end the sealer's wait, unless the only founder would then begin a chain.</summary>
     public void Resume() => _isResumed = true;
 
     /// <summary>Gives the next step the permission of a first start, as if the node had found its file.</summary>
@@ -114,7 +114,7 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
             memory = memory.PermitFirstStart();
         if (_doubt is { } cause && state.Key is not null) memory = memory.Suspect(cause, isKeyNew, now);
         if (_hasSeenOwnBlock) memory = memory.SeeOwnSignature(now);
-        if (_isResumed && key is not null) memory = memory.Resume();
+        if (_isResumed && key is not null && !AwaitsChain(network, memory.Wait, tree.Tip.Height)) memory = memory.Resume();
         if (!network.HasVotes) memory = memory with { HasTriedNodes = true };
         if (key is not null && memory.Standing != Standing.Votes)
         {
@@ -156,7 +156,7 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
 
         var isHeld = key is { } own && standing is Standing.Tries or Standing.Waits && state.IsSealer(network, own);
         var awaited = isHeld ? Ask(network, state, tip.Height, news).ListAwaited() : [];
-        var awaitsChain = AwaitsChain(network, state, tip.Height);
+        var awaitsChain = AwaitsChain(network, state.Wait, tip.Height);
         var mayLackBlocks = isHeld && (standing == Standing.Waits || awaited.Count > 0 || awaitsChain);
         _status = new RecoveryStatus(standing, awaited, mayLackBlocks)
         {
@@ -199,8 +199,8 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
     /// <summary>Returns whether the key alone seals the first block, and is secret.</summary>
     private bool IsFounder(NetworkDefinition network) => network.Sealers is [var only] && only == key && !NetworkKeys.IsPublic(only);
 
-    private bool AwaitsChain(NetworkDefinition network, FinalityState state, int tipHeight) =>
-        tipHeight == 0 && IsFounder(network) && state.Wait is { IsFirstStart: false, IsAfterStop: false };
+    private bool AwaitsChain(NetworkDefinition network, SealerWait? wait, int tipHeight) =>
+        tipHeight == 0 && IsFounder(network) && wait is { IsFirstStart: false, IsAfterStop: false };
 
     private WaitGoal? FindGoal(NetworkDefinition network, FinalityState state, BlockId tip) =>
         key is { } own ? SealerWait.GetGoal(own, state.ScopeAt(tip).InCharge(network, tip.Height + 1)) : null;
@@ -226,7 +226,7 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
             WasStoppedLong = (time.GetUtcNow() - state.RanAt)?.Duration() > SealerWait.LongestQuickStop,
             LacksConfiguredPeers = news.LacksGateway || witnesses.SilentConfiguredPeers.Any(),
             LacksBlocks = !hasBlocks,
-            AwaitsChain = AwaitsChain(network, state, tree.Tip.Height),
+            AwaitsChain = AwaitsChain(network, state.Wait, tree.Tip.Height),
             IsKeyConnected = network.HasVotes && news.IsConnected(own),
             IsInCharge = lists.Any(list => list.Contains(own)),
             WasSealer = WasSealer(network, state),

@@ -42,13 +42,15 @@ internal sealed class WaitReport(NetworkDefinition network, FinalityState state,
         if (recovery.IsKeyConnected)
             return $"{sealer} neither seals nor votes while another node is connected with the same key. Stop one of the two nodes";
 
-        if (recovery.AwaitsChain && (recovery.Standing == Standing.Tries || !network.HasVotes))
+        if (recovery.AwaitsChain)
         {
             return $"{sealer} does not begin a new chain, because its database has no block and {network.Name} may have begun elsewhere. "
                 + $"A new chain would lose every payment since {Stall.Format(DateTimeOffset.FromUnixTimeSeconds(network.GenesisTime))}. "
                 + DescribeSilent()
                 + "Check the data folder or the connection string, restore a backup, or connect the node to one that has the chain, with "
-                + "that node's file (bloom network export). Only if the network has never had a block, run bloom resume";
+                + "that node's file (bloom network export). "
+                + (recovery.Standing == Standing.Tries ? "If the network is new, run bloom network begin where you have created it. " : "")
+                + "If none of these is possible, create a new network";
         }
 
         if (recovery.Standing == Standing.Tries || state.Wait is not { } wait)

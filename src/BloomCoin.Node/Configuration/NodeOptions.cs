@@ -172,13 +172,6 @@ public sealed class MiningOptions
     [MinLength(1), Description("the path of a file whose first line is the password of the key file")]
     public string? PasswordFile { get; init; }
 
-    /// <summary>
-    /// Whether the only founder <see href="docs/recovery.md#an-empty-store">waits on an empty store</see>, except at the first start of
-    /// its network. Switch it off only for a network that you throw away.
-    /// </summary>
-    [Description("true or false")]
-    public bool GuardEmptyStore { get; init; } = true;
-
     /// <summary>The number of miners in the cluster. Each has its own oscillators, and they share their phases like peers.</summary>
     [Range(1, 64), Description("1 to 64 miners")]
     public int Miners { get; init; } = 1;

@@ -88,14 +88,12 @@ internal sealed record MiningPlan(int Miners, MinerSettings Settings)
 
     /// <summary>Returns the plan of a sealer that begins a chain only with the network's <see cref="FirstStartFile"/>.</summary>
     /// <param name="node">Names the definition, beside which that file is.</param>
-    /// <param name="mining">Says whether the file is needed.</param>
     /// <param name="genesis">The genesis hash.</param>
-    public MiningPlan GuardFirstStart(NodeOptions node, MiningOptions mining, Hash256 genesis)
+    public MiningPlan GuardFirstStart(NodeOptions node, Hash256 genesis)
     {
         var folder = Environment.GetEnvironmentVariable(FirstStartFile.FolderVariable);
         return this with { Settings = Settings with { ConsumeFirstStart = Consume } };
 
-        bool Consume() =>
-            FirstStartFile.TryConsume(node.Network, folder, genesis, TimeProvider.System.GetUtcNow()) || !mining.GuardEmptyStore;
+        bool Consume() => FirstStartFile.TryConsume(node.Network, folder, genesis, TimeProvider.System.GetUtcNow());
     }
 }

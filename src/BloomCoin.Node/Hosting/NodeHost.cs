@@ -98,7 +98,7 @@ internal sealed class NodeHost : IAsyncDisposable
         try
         {
             var plan = MiningPlan.From(mining, configuration.Bind<GossipOptions>(GossipOptions.Section), node.Roles, parameters)
-                .GuardFirstStart(node, mining, parameters.GenesisHash);
+                .GuardFirstStart(node, parameters.GenesisHash);
             var key = KeyFiles.ReadNodeKey(node, mining, plan.Settings.Key);
             var limits = Surroundings.OfProcess();
             if (storage.DataDirectory is null)
@@ -112,7 +112,7 @@ internal sealed class NodeHost : IAsyncDisposable
             var previous = await SiloMembership.NewestGeneration(storage.Orleans, cluster, CancellationToken.None);
             var application = new NodeComposition(configuration, parameters, storage, check, plan, key)
                 .Build(previous, SiloTls.Of(tls, storage, cluster.Id), adjust);
-            await new StartupWarnings(application, configuration, parameters, plan).Report(tls, limits, storage);
+            new StartupWarnings(application, configuration, parameters, plan).Report(tls, limits);
             return new NodeHost(application, storage);
         }
         catch (Exception exception)

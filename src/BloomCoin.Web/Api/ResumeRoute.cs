@@ -1,11 +1,12 @@
 using System.ComponentModel;
+using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Client;
 using Microsoft.AspNetCore.Mvc;
 
 namespace BloomCoin.Web.Api;
 
-/// <summary>POST /resume, POST /first-start/{genesis} and POST /lost/{node}</summary>
+/// <summary>POST /resume, GET /first-start, POST /first-start/{id} and POST /lost/{node}</summary>
 internal static class ResumeRoute
 {
     public static void Map(IEndpointRouteBuilder api)
@@ -13,10 +14,14 @@ internal static class ResumeRoute
         api.MapPost("/resume", Resume).Requires(Right.Operate)
             .WithName("resumeSealer").WithSummary("Ends the wait of a sealer that may have forgotten its votes").WithTags("Chain")
             .WithDescription("If the sealer has forgotten votes, final blocks can be undone. "
-                + "An only sealer needs this route after a restore. Others need it only when too many were restored or are lost.");
-        api.MapPost("/first-start/{genesis}", PermitFirstStart).Requires(Right.Operate)
-            .WithName("permitFirstStart").WithSummary("Lets the only sealer of a new network begin its chain").WithTags("Chain")
-            .WithDescription("It ends no wait of a sealer that has a block, or was restored. Repeat it until resumed is true.")
+                + "An only sealer needs this route after a restore. Others need it only when too many were restored or are lost. "
+                + "An only sealer with an empty database refuses.")
+            .ProducesProblem(StatusCodes.Status404NotFound);
+        api.MapGet("/first-start", FindFirstStart).Requires(Right.Operate)
+            .WithName("findFirstStart").WithSummary("Says whether the only sealer of a new network waits to begin its chain").WithTags("Chain");
+        api.MapPost("/first-start/{id}", PermitFirstStart).Requires(Right.Operate)
+            .WithName("permitFirstStart").WithSummary("Carries the permission of bloom network begin to the sealer").WithTags("Chain")
+            .WithDescription("Only that command may send it, because the command uses up the file of the first start.")
             .ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status404NotFound);
         api.MapPost("/lost/{**node}", DeclareLost).Requires(Right.Operate)
             .WithName("declareLost").WithSummary("Lets a waiting sealer stop waiting for one node").WithTags("Chain")
@@ -24,19 +29,34 @@ internal static class ResumeRoute
             .ProducesProblem(StatusCodes.Status404NotFound);
     }
 
-    private static async Task<ResumedFacts> Resume([FromServices] ISealerClient sealer, CancellationToken cancellation) =>
-        new(await sealer.Resume(cancellation));
-
-    private static async Task<Results<Ok<ResumedFacts>, ProblemHttpResult>> PermitFirstStart(
-        [FromServices] ISealerClient sealer, [FromServices] ChainParameters network,
-        [Description("The genesis hash of the new network.")] string genesis, CancellationToken cancellation)
+    private static async Task<Results<Ok<ResumedFacts>, ProblemHttpResult>> Resume(
+        [FromServices] ISealerClient sealer, CancellationToken cancellation)
     {
-        if (!Hash256.TryParse(genesis, out var hash)) return Problem.Malformed("genesis is not a hash of 64 hexadecimal digits");
-        if (hash != network.GenesisHash) return Problem.Missing($"the node has another network, {network.Name} ({network.GenesisHash})");
-        return await sealer.PermitFirstStart(cancellation) is { } seals
-            ? TypedResults.Ok(new ResumedFacts(seals))
-            : Problem.Missing("the node has no sealer that waits only for its first start; bloom status says why it does not seal");
+        var isResumed = await sealer.Resume(cancellation);
+        return isResumed || (await sealer.FindFirstStart(cancellation)).State is not (FirstStartState.Waiting or FirstStartState.NeedsChain)
+            ? TypedResults.Ok(new ResumedFacts(isResumed))
+            : Problem.Missing("the only sealer has no block, and on a second chain spent coins could be spent again. Restore a backup, "
+                + "connect the node to one that has the chain, or create a new network. A new network begins with bloom network begin");
     }
+
+    private static async Task<FirstStartFacts> FindFirstStart(
+        [FromServices] ISealerClient sealer, [FromServices] ChainParameters network, CancellationToken cancellation) =>
+        Describe(await sealer.FindFirstStart(cancellation), network);
+
+    private static async Task<Results<Ok<FirstStartFacts>, ProblemHttpResult>> PermitFirstStart(
+        [FromServices] ISealerClient sealer, [FromServices] ChainParameters network,
+        [Description("The node_id of GET /first-start.")] string id, CancellationToken cancellation)
+    {
+        if (!Hash256.TryParse(id, out var nodeId)) return Problem.Malformed("id is not a node ID of 64 hexadecimal digits");
+        var found = await sealer.PermitFirstStart(nodeId, cancellation);
+        return found.NodeId == nodeId && found.State is FirstStartState.Permitted or FirstStartState.Begun
+            ? TypedResults.Ok(Describe(found, network))
+            : Problem.Missing("no sealer waits only for its first start on a database with that ID: see bloom status");
+    }
+
+    private static FirstStartFacts Describe(FirstStart found, ChainParameters network) => new(
+        network.GenesisHash.ToString(), found.NodeId?.ToString(),
+        found.State == FirstStartState.Waiting, found.State == FirstStartState.Permitted, found.State == FirstStartState.Begun);
 
     private static async Task<Results<Ok<LostFacts>, ProblemHttpResult>> DeclareLost(
         [FromServices] ISealerClient sealer,

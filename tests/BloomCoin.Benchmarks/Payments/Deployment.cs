@@ -34,6 +34,7 @@ internal sealed class Deployment : IAsyncDisposable
         int? quorum = plan.HasVotes ? NetworkDefinition.SmallestQuorum(plan.Sealers) : null;
         Payers = new Payers(_keys, TimeProvider.System.GetUtcNow(), plan.BlockTime, quorum, plan.MinBlockTimeMs, plan.Baseline is null);
         File.WriteAllText(NetworkFile, Payers.Network.Definition!.ToJson());
+        if (plan.Sealers == 1) FirstStartFile.Create(_folder.FullName, Payers.Network.GenesisHash);
     }
 
     public Payers Payers { get; }
@@ -174,7 +175,7 @@ internal sealed class Deployment : IAsyncDisposable
         if (key is not null && _agents is not null) await _agents.Add($"{data}.key");
         string[] mining = key is null
             ? []
-            : ["--Bloom:Mining:Enabled=true", $"--Bloom:Mining:KeyFile={data}.key", "--Bloom:Mining:GuardEmptyStore=false"];
+            : ["--Bloom:Mining:Enabled=true", $"--Bloom:Mining:KeyFile={data}.key"];
         var node = await NodeUnderTest.Ready(
             program ?? _program,
             [$"--Bloom:Network={NetworkFile}", $"--Bloom:Http:Token={Token}", $"--Bloom:DataDirectory={data}", .. mining, .. settings]);

@@ -108,7 +108,6 @@ public sealed class ProxiedNode : IAsyncLifetime
             "BOB" => $"{TestBlocks.Bob}",
             "KEY" => KeyPath,
             "TXID" => $"{_chain[5].Transactions[1].Id}",
-            "GENESIS" => $"{_chain[0].Hash}",
             "TIP" => $"{_chain[5].Hash}",
             "SIGNED" => Convert.ToHexString(TestBlocks.Spend(TestBlocks.Somewhere(9), 5, TestBlocks.Bob).Bytes.Span),
             "PENDING" => Convert.ToHexString(_pending.Bytes.Span),

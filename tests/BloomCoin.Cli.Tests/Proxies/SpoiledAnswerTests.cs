@@ -17,8 +17,7 @@ public sealed partial class SpoiledAnswerTests(ProxiedNode node) : IClassFixture
     private const int MaxAnswers = 12;
 
     /// <summary>The commands that ask no node. The last one asks only its own processes, and never through a proxy.</summary>
-    private static readonly string[] Offline =
-        ["keygen", "address", "verify", "sign", "completion", "network new", "network run", "network first-start"];
+    private static readonly string[] Offline = ["keygen", "address", "verify", "sign", "completion", "network new", "network run"];
 
     /// <summary>The commands that need a node with signers. They ask through the wallet, whose uses are spoiled here.</summary>
     private static readonly string[] OfSigners = ["rekey", "signers", "submit"];
@@ -34,7 +33,7 @@ public sealed partial class SpoiledAnswerTests(ProxiedNode node) : IClassFixture
         "order KEY paid", "cancel KEY a",
         "import BLOCKS", "export FILE", "export TORN", "export TORN --overwrite", "backup FILE", "lost a:1 --yes", "resume --yes",
         "network show", "network export", "network proposals", "network propose --fee-rate 5 --yes", "network approve PROPOSAL --yes",
-        "network change NETWORK --reward 1", "nodes", "forget 203.0.113.7", "network begin GENESIS", Pay, Follow,
+        "network change NETWORK --reward 1", "nodes", "forget 203.0.113.7", "network begin NETWORK", Pay, Follow,
     ];
 
     /// <summary>One use of each way to read an answer: JSON, a stream, a table, a file, and the wallet's.</summary>

@@ -30,7 +30,9 @@ internal sealed class FakeFinalityGrain(FakeNode node) : Grain, IFinalityGrain
 {
     public Task<bool> Resume() => node.Resume(CancellationToken.None);
 
-    public Task<bool?> PermitFirstStart() => node.PermitFirstStart(CancellationToken.None);
+    public Task<FirstStart> FindFirstStart() => node.FindFirstStart(CancellationToken.None);
+
+    public Task<FirstStart> PermitFirstStart(Hash256 nodeId) => node.PermitFirstStart(nodeId, CancellationToken.None);
 
     public Task<LostReport> DeclareLost(string node) => Reply(new LostReport(IsLost: false, []));
 

@@ -110,7 +110,10 @@ internal sealed partial class FakeNode
         return wasWaiting;
     }, cancellation);
 
-    public Task<bool?> PermitFirstStart(CancellationToken cancellation = default) => Answer(() => (bool?)true, cancellation);
+    public Task<FirstStart> FindFirstStart(CancellationToken cancellation = default) =>
+        Answer(() => new FirstStart(FirstStartState.Begun, Hash256.Zero), cancellation);
+
+    public Task<FirstStart> PermitFirstStart(Hash256 nodeId, CancellationToken cancellation = default) => FindFirstStart(cancellation);
 
     public Task<AppendReport> Append(BlockBatch blocks, CancellationToken cancellation = default) => Answer(() =>
     {

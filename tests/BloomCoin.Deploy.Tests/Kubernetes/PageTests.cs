@@ -54,18 +54,26 @@ public sealed class PageTests
             case ["deploy/kubernetes/begin", var network]:
                 using (var copy = Overlay.CopyWithNetworks())
                 {
-                    File.CreateSymbolicLink(copy.Path("kubectl"), "/bin/echo");
-                    var (bloom, original) = (Path.Combine(AppContext.BaseDirectory, "cli", "bloom"), copy.Path("original"));
-                    string Begin(string folder) => GuidePage.Run("env",
-                    [
-                        $"PATH={copy.Root}:{Environment.GetEnvironmentVariable("PATH")}", $"BLOOM={bloom}",
-                        RepositoryFile.Path("deploy/kubernetes/begin"), folder,
-                    ]);
-                    GuidePage.Run(bloom, ["network", "new", original, "--sealers", "1"]);
+                    copy.Write("kubectl", """
+                        #!/bin/sh
+                        case "$*" in
+                            *port-forward*) echo "Forwarding from 127.0.0.1:4711 -> 8080" && exec sleep 600 ;;
+                            *"get secret bloomcoin-secrets"*dashboard-token*) echo secret ;;
+                            *) echo "$*" ;;
+                        esac
+                        """);
+                    copy.Write("bloom", "#!/bin/sh\necho \"$BLOOM_NODE $BLOOM_TOKEN $*\"\n");
+                    GuidePage.Run("chmod", ["+x", copy.Path("kubectl"), copy.Path("bloom")]);
 
-                    Assert.DoesNotMatch("bloom (network begin|resume)", Begin(copy.Path(network)));   // this folder is a copy
-                    Assert.Matches("(?s)rollout status deployment/gateway.* bloom network begin [0-9a-f]{64}", Begin(original));
-                    Assert.DoesNotMatch("bloom (network begin|resume)", Begin(original));
+                    var calls = GuidePage.Run("env",
+                    [
+                        $"PATH={copy.Root}:{Environment.GetEnvironmentVariable("PATH")}", $"BLOOM={copy.Path("bloom")}",
+                        RepositoryFile.Path("deploy/kubernetes/begin"), copy.Path(network), "--context", "shop",
+                    ]);
+
+                    Assert.Contains("--context shop --namespace bloomcoin rollout status deployment/gateway", calls, StringComparison.Ordinal);
+                    Assert.Contains($"127.0.0.1:4711 secret network begin {copy.Path(network)}/network.json", calls, StringComparison.Ordinal);
+                    Assert.Empty(Parse(["network", "begin", "network.json"]));
                 }
 
                 break;

@@ -56,7 +56,7 @@ public sealed class TrialTests : IDisposable
         _copy.Write("image", new string('b', 64));
         await Run(0, "");
 
-        Assert.DoesNotContain(Calls, IsBegin);
+        Assert.DoesNotContain("network new", Read("calls"), StringComparison.Ordinal);
         Assert.Equal("bloomcoin:dev-bbbbbbbbbbbb bloomcoin:dev\n", Read("loaded"));
         Assert.All(Applied.Silos.SelectMany(silo => silo.Containers), one => Assert.Equal("bloomcoin:dev-bbbbbbbbbbbb", one.Image));
         Assert.Contains(Applied.Of<V1ConfigMap>(), map => map.Data.Values.Contains(network));
@@ -66,7 +66,7 @@ public sealed class TrialTests : IDisposable
 
         Assert.NotEqual(network, Read("data/kubernetes/kind/network/network.json"));
 
-        static bool IsBegin(string call) => call.EndsWith("bloom network begin GENESIS", StringComparison.Ordinal);
+        static bool IsBegin(string call) => call.StartsWith("dev bloom network begin ", StringComparison.Ordinal);
     }
 
     [Fact]

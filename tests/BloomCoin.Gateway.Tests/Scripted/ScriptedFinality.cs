@@ -42,7 +42,9 @@ internal abstract class ScriptedFinality : IFinalityGrain, IAmendmentGrain
 
     public Task<bool> Resume() => throw new NotSupportedException();
 
-    public Task<bool?> PermitFirstStart() => throw new NotSupportedException();
+    public Task<FirstStart> FindFirstStart() => throw new NotSupportedException();
+
+    public Task<FirstStart> PermitFirstStart(Hash256 nodeId) => throw new NotSupportedException();
 
     public Task<AmendmentView> GetAmendments() => Task.FromResult(new AmendmentView(null, Open, [], null, null));
 

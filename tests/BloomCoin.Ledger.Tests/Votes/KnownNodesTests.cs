@@ -24,7 +24,12 @@ public sealed class KnownNodesTests : IAsyncLifetime
 
     private KnownNodeEntry[] Listed => _node.Voting.ListKnownNodes().Nodes;
 
-    public async ValueTask InitializeAsync() => _node = await VotingScene.Start("a", quorum: 1);
+    public async ValueTask InitializeAsync()
+    {
+        _node = await VotingScene.Start("a", quorum: 1);
+        await _node.Seal(_node.Make(_node.Genesis, "a")[0]);   // without a block, no operator can resume it
+        await _node.Writer.Settle();
+    }
 
     public ValueTask DisposeAsync() => _node.DisposeAsync();
 

@@ -37,18 +37,39 @@ public sealed class OnlySealerTests : IAsyncLifetime
 
         Assert.True(Waits);
         var status = await _node.Read(ConditionKind.SealerWaits);
-        Assert.Matches("does not begin a new chain.* every payment since 2026-01-01 00:00:00Z.* run bloom resume$", status);
+        Assert.Matches("does not begin a new chain.* every payment since 2026-01-01 00:00:00Z.* backup.* bloom network begin.* new network$", status);
+        Assert.DoesNotContain("resume", status, StringComparison.Ordinal);
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task The_operator_cannot_resume_the_founder_on_a_store_without_a_block(bool isRestored)
+    {
+        var early = await _node.BackUp();
+        await Seal();
+        await (isRestored ? _node.Open(early) : _node.Empty());
+        await _node.Restart();
+        await _node.Meet(PeerContact.Complete);
+
+        Assert.False(await _node.Voting.Resume());
+        await _node.Meet(PeerContact.Complete);
+
+        Assert.True(Waits);
+        Assert.Equal(isRestored ? FirstStartState.NeedsChain : FirstStartState.Waiting, (await _node.Voting.FindFirstStart()).State);
+        Assert.DoesNotContain("resume", await _node.Read(ConditionKind.SealerWaits), StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task A_permission_that_comes_after_the_start_lets_an_empty_sealer_try_its_peers_and_begin()
     {
         await _node.Empty();
-        Assert.False(await _node.Voting.PermitFirstStart());
-        Assert.True(Waits);
+        var id = (await _node.Voting.FindFirstStart()).NodeId!.Value;
+        Assert.Equal((FirstStartState.Permitted, true), ((await _node.Voting.PermitFirstStart(id)).State, Waits));
 
         await _node.Meet(PeerContact.Complete);
-        Assert.Equal((true, false), (await _node.Voting.PermitFirstStart(), Waits));
+        Assert.Equal((FirstStartState.Begun, false), ((await _node.Voting.PermitFirstStart(id)).State, Waits));
+
+        await _node.Empty();
+        Assert.Equal(FirstStartState.Waiting, (await _node.Voting.PermitFirstStart(id)).State);   // it was for the former store
     }
 
     [Theory]
@@ -64,7 +85,8 @@ public sealed class OnlySealerTests : IAsyncLifetime
         if (cause == "synced") await _node.Append(block);
         if (cause != "stopped") await _node.Restart(cause == "another key" ? 'b' : 'a');
 
-        Assert.Null(await _node.Voting.PermitFirstStart());
+        var id = (await _node.Voting.FindFirstStart()).NodeId!.Value;
+        Assert.NotEqual(FirstStartState.Permitted, (await _node.Voting.PermitFirstStart(id)).State);
         if (cause == "another key") return;
         await _node.Meet(PeerContact.Partial, Silence);
         Assert.True(Waits);

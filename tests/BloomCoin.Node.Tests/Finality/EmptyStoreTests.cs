@@ -52,7 +52,10 @@ public sealed class EmptyStoreTests(PostgreSqlServer server)
         using (var other = NodeStore.Sqlite())
         {
             network[0] = await HostedNode.Start(network.SettingsOf(0, other));
-            await network.AwaitWaitBeside(0, y, $"{Waits}.* would lose every payment since 20.* run bloom resume");
+            await network.AwaitWaitBeside(0, y, $"{Waits}.* would lose every payment since 20.* create a new network");
+            var (code, refusal) = await Bloom.Run(network[0], "resume", "--yes");
+            Assert.True(code == 1 && refusal.Contains("Restore a backup, connect the node", StringComparison.Ordinal), refusal);
+            Assert.True(await network.IsSealingHeld(0));
             await network.Stop(0);
         }
 
@@ -81,37 +84,32 @@ public sealed class EmptyStoreTests(PostgreSqlServer server)
 
     /// <summary>Does what deploy/kubernetes/begin does, for a node that cannot reach the file.</summary>
     [Fact]
-    public async Task The_permission_of_a_first_start_is_carried_to_the_node_once_and_ends_no_wait_after_a_restore()
+    public async Task The_file_is_used_up_only_for_a_sealer_that_waits_and_begins_no_second_chain()
     {
         await using var network = new RelayedNetwork(nodes: 1);
-        var (taken, genesis) = await Bloom.RunWithoutNode("network", "first-start", network.Files.Network);
-        Assert.Equal((0, 1), (taken, (await Bloom.RunWithoutNode("network", "first-start", network.Files.Network)).Code));
-        await network.Start(0);
-        await network.AwaitReason(0, Waits);
+        await using var other = new RelayedNetwork(nodes: 1);
+        var home = Directory.CreateDirectory($"{network.Files.Network}.home").FullName;
+        var file = Assert.Single(Directory.GetFiles(Path.GetDirectoryName(network.Files.Network)!, "first-start-*"));
+        var (moved, definition) = (Path.Combine(home, Path.GetFileName(file)), Path.Combine(home, "network.json"));
+        File.Move(file, moved);
+        File.Copy(network.Files.Network, definition);
+        var process = await NodeProcess.Start(network.SettingsOf(0));
+        network[0] = process;
+        await other.Start(0);
 
-        Assert.Equal(1, (await Bloom.Run(network[0], "network", "begin", $"{ChainParameters.Devnet.GenesisHash}")).Code);
-        Assert.True(await network.IsSealingHeld(0));
-        Assert.Equal(0, (await Bloom.Run(network[0], "network", "begin", genesis)).Code);
+        Assert.Equal((1, true), ((await Bloom.Run(other[0], "network", "begin", definition)).Code, File.Exists(moved)));
+        Assert.Equal((0, false), ((await Bloom.Run(network[0], "network", "begin", definition)).Code, File.Exists(moved)));
         await network.Pay(0);
+        Assert.Matches(@"bloom_node_only_sealer\S* 1\b", await process.Metrics());   // which keeps BloomNoPeers silent
+        Assert.Equal((0, "the chain has begun already, so nothing has changed"), await Bloom.Run(network[0], "network", "begin", definition));
 
         await network.Stop(0);
-        await using (var storage = await network.Stores[0].Open()) await storage.MarkRestored();
-        await network.Start(0);
-        Assert.Equal(1, (await Bloom.Run(network[0], "network", "begin", genesis)).Code);
+        using var empty = NodeStore.Sqlite();
+        network[0] = await HostedNode.Start(network.SettingsOf(0, empty));
+        var (code, refusal) = await Bloom.Run(network[0], "network", "begin", definition);
+        Assert.True(code == 1 && refusal.Contains("may have begun elsewhere", StringComparison.Ordinal), refusal);
         Assert.True(await network.IsSealingHeld(0));
-    }
-
-    [Fact]
-    public async Task Without_the_guard_a_chain_begins_at_any_start_with_a_warning()
-    {
-        await using var network = new RelayedNetwork(nodes: 1);
-        File.Delete(Assert.Single(Directory.GetFiles(Path.GetDirectoryName(network.Files.Network)!, "first-start-*")));
-        var settings = network.SettingsOf(0);
-        var node = await NodeProcess.Start(settings with { More = [.. settings.More, "--Bloom:Mining:GuardEmptyStore=false"] });
-        network[0] = node;
-        await node.Process.Line("Bloom:Mining:GuardEmptyStore is false");
-        await network.Pay(0);
-        Assert.Matches(@"bloom_node_only_sealer\S* 1\b", await node.Metrics());   // which keeps BloomNoPeers silent
+        await network.Stop(0);
     }
 
     /// <summary>Follows "Move a node from SQLite to PostgreSQL" in install.md.</summary>

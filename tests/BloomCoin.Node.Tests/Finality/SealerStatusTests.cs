@@ -25,7 +25,7 @@ public sealed class SealerStatusTests(PostgreSqlServer server)
         {
             var status = (await Bloom.RunWithLag(network[0], "status")).Line;
             Assert.Matches("its database was restored from a backup.* Then run bloom resume", status);
-            Assert.Contains("waits for its operator's bloom resume", status, StringComparison.Ordinal);
+            Assert.Contains("waits for its operator", status, StringComparison.Ordinal);
             Assert.DoesNotContain("waits for other nodes", status, StringComparison.Ordinal);
         });
         await Bloom.Resume(network[0]);

@@ -63,12 +63,14 @@ public sealed class ScrapedNode : IAsyncLifetime
         KeyFile.Create(keyFile, key);
         Sealer = $"{key.Address}"[..12];
         var now = (uint)TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
-        await File.WriteAllTextAsync(definition, new NetworkDefinition("shop", now, 2, [key.Address], [], []) { Quorum = 1 }.ToJson());
+        var network = new NetworkDefinition("shop", now, 2, [key.Address], [], []) { Quorum = 1 };
+        await File.WriteAllTextAsync(definition, network.ToJson());
+        FirstStartFile.Create(_folder.FullName, ChainParameters.Sealed(network).GenesisHash);
         var tls = TlsCluster.Keys("Bloom:Cluster:Tls", _authority.Issue("silo")).Select(file => $"--{file.Key}={file.Value}");
         return await NodeProcess.Start(
             new NodeSettings(_voterStore, definition, RoundsPerSecond: 100)
             {
-                More = [$"--Bloom:Mining:KeyFile={keyFile}", "--Bloom:Mining:GuardEmptyStore=false", .. tls],
+                More = [$"--Bloom:Mining:KeyFile={keyFile}", .. tls],
             });
     }
 }

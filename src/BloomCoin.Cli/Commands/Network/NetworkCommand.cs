@@ -19,8 +19,7 @@ public static class NetworkCommand
             CreateNew(context), RunNetworkCommand.Create(context), CreateShow(context, node),
             ProposalCommands.CreatePropose(context, node), ProposalCommands.CreateList(context, node),
             ProposalCommands.CreateApprove(context, node), ProposalCommands.CreateExport(context, node),
-            ChangeNetwork.Create(context, node),
-            FirstStartCommands.CreateTake(context), FirstStartCommands.CreateBegin(context, node),
+            ChangeNetwork.Create(context, node), BeginCommand.Create(context, node),
         };
 
     private static Verb CreateNew(CommandContext context)

@@ -70,7 +70,8 @@ internal static class NewNetwork
         "Under load, payments wait seconds for a block. For fast blocks, create the network with --min-block-time 200ms instead.";
 
     private const string OnlySealerNote = """
-        The sealer begins the chain at its first start on this machine within a day. Otherwise it waits until you run bloom resume.
+        Start the sealer within a day. On this machine, it begins the chain by itself.
+        On another machine or in a container, it waits until you run bloom network begin here, with its address in --node.
         If its disk is lost, so are the final payments that no other node and no backup has.
         With three sealers on separate databases (--sealers 3), the loss of one loses no final payment.
         """;

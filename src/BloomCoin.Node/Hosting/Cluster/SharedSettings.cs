@@ -30,7 +30,6 @@ internal static class SharedSettings
         shared["Bloom:Gateway:AllowPrivateAddresses"] = $"{gateway.AllowPrivateAddresses ?? network != ChainParameters.Mainnet}";
         shared["Bloom:Cluster:LocalApprovals"] = $"{ClientAccess.ApprovesLocally(node.Roles, cluster)}";
         shared["Bloom:NodeKeyFile"] = node.NodeKeyFile is null ? "none" : $"{nodeKey}";
-        shared["Bloom:Mining:GuardEmptyStore"] = $"{configuration.Bind<MiningOptions>(MiningOptions.Section).GuardEmptyStore}";
         shared["Bloom:Storage:SynchronousFailover"] = $"{configuration.Bind<StorageOptions>(StorageOptions.Section).SynchronousFailover}";
         return shared;
     }

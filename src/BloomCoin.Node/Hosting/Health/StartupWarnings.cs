@@ -2,7 +2,6 @@ using BloomCoin.Chain;
 using BloomCoin.Client.Tls;
 using BloomCoin.Gateway;
 using BloomCoin.Ledger.Sealing;
-using BloomCoin.Ledger.Storage;
 using BloomCoin.Node.Configuration;
 using BloomCoin.Peering;
 
@@ -15,16 +14,13 @@ internal sealed class StartupWarnings(WebApplication application, IConfiguration
     private readonly HttpOptions _http = configuration.Bind<HttpOptions>(HttpOptions.Section);
     private readonly MiningOptions _mining = configuration.Bind<MiningOptions>(MiningOptions.Section);
 
-    public async Task Report(TlsIdentity? tls, Surroundings limits, ChainStorage storage)
+    public void Report(TlsIdentity? tls, Surroundings limits)
     {
         ReportPorts(tls);
         ReportSettings();
         var roles = configuration.Bind<NodeOptions>(NodeOptions.Section).Roles;
         var gateway = configuration.Bind<GatewayOptions>(GatewayOptions.Section);
         foreach (var shortage in limits.FindShortages(roles, gateway, _http)) _log.LimitTooLow(shortage);
-        if (!_mining.GuardEmptyStore && parameters.Definition is { Sealers: [var founder] } network && founder == plan.Settings.Key?.Address
-            && !NetworkKeys.IsPublic(founder) && (await storage.Chain.ReadTip())!.Height == 0)
-            _log.EmptyStore(network.Name);
     }
 
     /// <summary>Logs how the silo's ports are protected.</summary>
