@@ -130,7 +130,7 @@ public sealed class NetworkCommandTests : IDisposable
             Assert.Contains(command, _app.Output.ReplaceLineEndings("\n"), StringComparison.Ordinal);
         }
 
-        Assert.Contains("whoever has 2 of the 3 controls the network", _app.Output, StringComparison.Ordinal);
+        Assert.Contains("2 of the 3 keys controls the network, and 1 can be enough to undo", _app.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("Warning", _app.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("seed", _app.Output, StringComparison.Ordinal);
     }

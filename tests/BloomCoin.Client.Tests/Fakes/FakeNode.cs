@@ -111,7 +111,7 @@ internal sealed partial class FakeNode
     }, cancellation);
 
     public Task<FirstStart> FindFirstStart(CancellationToken cancellation = default) =>
-        Answer(() => new FirstStart(FirstStartState.Begun, Hash256.Zero), cancellation);
+        Answer(() => new FirstStart(FirstStartState.Begun, default(Hash256)), cancellation);
 
     public Task<FirstStart> PermitFirstStart(Hash256 nodeId, CancellationToken cancellation = default) => FindFirstStart(cancellation);
 

@@ -5,7 +5,7 @@ using static System.FormattableString;
 namespace BloomCoin.Cli.Commands.Network;
 
 /// <summary>The quorums that the commands choose. <see cref="NetworkDefinition.SmallestQuorum"/> decides which ones are valid.</summary>
-internal static class Quorums
+public static class Quorums
 {
     public const string DefaultOfChange = "[default: two thirds, rounded up, if the number of sealers changes; otherwise it stays]";
 
