@@ -28,12 +28,10 @@ public static class KeyFile
 
     private const string BadNames = "it needs one line \"address\" and one line \"key\", with 64 hexadecimal digits each";
 
-    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-
     private const UnixFileMode Others = UnixFileMode.GroupRead | UnixFileMode.GroupWrite | UnixFileMode.OtherRead | UnixFileMode.OtherWrite;
 
     /// <summary>Writes a key to a new file and flushes it to the disk.</summary>
-    /// <exception cref="IOException">The file exists or cannot be written. An incomplete file is deleted.</exception>
+    /// <exception cref="IOException">The file exists or cannot be written. After a crash it is whole or missing.</exception>
     /// <exception cref="UnauthorizedAccessException">The user may not write there.</exception>
     /// <exception cref="ArgumentException">The key has an external signer, and so no seed.</exception>
     public static void Create(string path, PrivateKey key)
@@ -81,26 +79,25 @@ public static class KeyFile
         if (key.Signer is not null) throw new ArgumentException("a key with an external signer has no seed to write", nameof(key));
     }
 
-    private static void Create(string path, Action<FileStream> write)
+    private static void Create(string path, Action<Stream> write)
     {
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, Share = FileShare.None };
-        if (!OperatingSystem.IsWindows()) options.UnixCreateMode = OwnerOnly;
-
-        var file = new FileStream(path, options);
+        var (content, existed) = (new byte[MaxLength], Path.Exists(path));
+        using var text = new MemoryStream(content);
         try
         {
-            using (file)
-            {
-                write(file);
-                DurableFile.Flush(file);
-            }
-
-            DurableFile.FlushName(path);
+            write(text);
+            if (existed || !DurableFile.TryCreate(path, content.AsSpan(0, (int)text.Position)))
+                throw new IOException("the file already exists");
         }
-        catch
+        catch (IOException)
+            when (!existed && File.Exists(path) && content.AsSpan(0, (int)text.Position).SequenceEqual(File.ReadAllBytes(path)))
         {
-            File.Delete(path);   // an incomplete file would make the next attempt fail
+            File.Delete(path);   // the disk may lose its name, and the next attempt would rely on it
             throw;
+        }
+        finally
+        {
+            CryptographicOperations.ZeroMemory(content);
         }
     }
 
@@ -180,7 +177,7 @@ public static class KeyFile
         _ => false,
     };
 
-    private static void Write(FileStream file, PrivateKey key)
+    private static void Write(Stream file, PrivateKey key)
     {
         Span<byte> seed = stackalloc byte[PrivateKey.SeedLength];
         Span<byte> hex = stackalloc byte[2 * PrivateKey.SeedLength];
@@ -194,7 +191,7 @@ public static class KeyFile
         CryptographicOperations.ZeroMemory(hex);
     }
 
-    private static void Write(FileStream file, PrivateKey key, string password)
+    private static void Write(Stream file, PrivateKey key, string password)
     {
         Span<byte> seed = stackalloc byte[PrivateKey.SeedLength];
         key.CopySeedTo(seed);
