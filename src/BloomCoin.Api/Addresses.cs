@@ -34,6 +34,10 @@ public sealed record BalanceFacts(
     /// <summary>True if the network has the rule by which an address sets its signers; otherwise null.</summary>
     [JsonPropertyName("can_set_signers")]
     public bool? CanSetSigners { get; init; }
+
+    /// <summary>The number of the address's next change of signers. Only bloom balance gives it; otherwise null.</summary>
+    [JsonPropertyName("next_change")]
+    public int? NextChange { get; init; }
 }
 
 /// <summary>What an address can pay with, pending transactions included. Amounts are in units.</summary>

@@ -19,12 +19,17 @@ public static class TextFile
     }
 
     /// <summary>Returns the same text as a stream of UTF-8, so that a parser of JSON needs no copy of a long file.</summary>
-    public static Stream OpenUtf8(byte[] file)
+    public static Stream OpenUtf8(byte[] file) => OpenUtf8(new MemoryStream(file));
+
+    /// <summary>Does the same for a file that can seek, from its start. The file stays open.</summary>
+    public static Stream OpenUtf8(Stream file)
     {
-        using var reader = new StreamReader(new MemoryStream(file));
+        Span<byte> start = stackalloc byte[sizeof(uint)];
+        file.Position = 0;
+        using var reader = new StreamReader(new MemoryStream(start[..file.ReadAtLeast(start, start.Length, false)].ToArray()));
         reader.Peek();   // reads the byte order mark
         var encoding = reader.CurrentEncoding;
-        var start = file.AsSpan().StartsWith(encoding.Preamble) ? encoding.Preamble.Length : 0;
-        return Encoding.CreateTranscodingStream(new MemoryStream(file, start, file.Length - start), encoding, Encoding.UTF8);
+        file.Position = start.StartsWith(encoding.Preamble) ? encoding.Preamble.Length : 0;
+        return Encoding.CreateTranscodingStream(file, encoding, Encoding.UTF8, leaveOpen: true);
     }
 }

@@ -1,5 +1,3 @@
-using System.Buffers.Binary;
-using System.Security.Cryptography;
 using BloomCoin.Chain;
 using BloomCoin.Keys;
 using BloomCoin.Wallet.Paying;
@@ -10,29 +8,46 @@ namespace BloomCoin.Wallet;
 // Changes of an address's signers, and the drafts by which several people sign (spec/payments 8).
 public sealed partial class BloomWallet
 {
-    /// <summary>Replaces the wallet's key among the signers of its address, and returns when that is final.</summary>
+    /// <summary>Makes a new key the only signer of the wallet's address, and returns when that is final.</summary>
     /// <remarks>
     /// Store the new key first, and keep both until this call has returned. After any exception or a crash, call it again. This wallet
-    /// can pay nothing afterwards, so open one with the new key.
+    /// can pay nothing afterwards, so open one with the new key. Any further signers lose their power too, because a thief may have added
+    /// them. The old key still signs for other addresses that name it.
     /// </remarks>
-    /// <param name="newKey">The new key, which names the wallet's address: see <see cref="PrivateKey.For"/>.</param>
+    /// <param name="newKey">A key that was never used, and that names the wallet's address: see <see cref="PrivateKey.For"/>.</param>
     /// <param name="cancellation">Ends the wait, not the change.</param>
     /// <exception cref="ArgumentException">The new key names another address, or the wallet has not exactly one other key.</exception>
-    /// <exception cref="PaymentException">The network lacks the rule, the address has no coin, or its key cannot sign alone.</exception>
+    /// <exception cref="PaymentException">
+    /// The network lacks the rule, the address has no coin, the old key cannot sign alone or is a node's, or the new key was used before.
+    /// </exception>
     /// <exception cref="SignerException">The external signer of one of the keys has failed.</exception>
-    public Task Rekey(PrivateKey newKey, CancellationToken cancellation = default) => Rekey(newKey, () => { }, cancellation);
+    public Task Rekey(PrivateKey newKey, CancellationToken cancellation = default) =>
+        Rekey(newKey, isGenerated: false, _ => Task.CompletedTask, cancellation);
 
     /// <summary>Gives the address other signers, and returns when that is final. After any exception or a crash, call it again.</summary>
     /// <param name="signers">All future signers.</param>
-    /// <param name="newKeys">As many of their keys as their threshold. These sign first, so that no mistake locks the address.</param>
+    /// <param name="newKeys">
+    /// Every key that the change adds, and at least as many as the new threshold. These sign first, so that no mistake locks the address.
+    /// </param>
     /// <param name="cancellation">Ends the wait, not the change.</param>
     /// <exception cref="ArgumentException">There are too few of the new keys, or a signer is no public key.</exception>
-    /// <exception cref="PaymentException">The network lacks the rule, or the coins or the keys are too few.</exception>
+    /// <exception cref="PaymentException">
+    /// The network lacks the rule, the coins or the keys are too few, or a signer is an address with other signers.
+    /// </exception>
     /// <exception cref="SignerException">The external signer of one of the keys has failed.</exception>
     public async Task ChangeSigners(SignerSet signers, IEnumerable<PrivateKey> newKeys, CancellationToken cancellation = default)
     {
-        new Keyring(_key.Address, [.. newKeys]).Prove(Keyring.Validate(signers));
-        if (await PlanChange(_ => signers, cancellation) is var (id, order)) await Change(id, order, cancellation);
+        if (await PlanChange(Keyring.Validate(signers), keys => keys.FindAddress(signers), cancellation) is not { } plan) return;
+        new Keyring(_key.Address, [.. newKeys]).Prove(signers, plan.Present);
+        await Change(plan, cancellation);
+    }
+
+    /// <summary>Returns the number of the address's next change of signers. See <see cref="OrderDraft.ChangeNumber"/>.</summary>
+    /// <exception cref="NodeException">The node does not answer, or says that it is behind.</exception>
+    public async Task<int> FindNextChange(CancellationToken cancellation = default)
+    {
+        var rounds = NewRounds(TimeSpan.MaxValue);
+        return (await rounds.Ask(() => FindNextChange(rounds, cancellation), cancellation)).Number;
     }
 
     /// <summary>Writes what an order still has to pay into a draft, for other signers. Needs no key, and sends nothing.</summary>
@@ -48,12 +63,16 @@ public sealed partial class BloomWallet
     public async Task<OrderDraft?> DraftCancellation(string id, PaymentFee? fee = null, CancellationToken cancellation = default) =>
         await (await OpenDraft(id, DraftContent.OwnOrder(_key.Address), cancellation)).Cancel(fee);
 
-    /// <summary>Writes a change of the address's signers into a draft, which enough of the present and of the new ones must sign.</summary>
+    /// <summary>Writes a change of signers into a draft. Enough of the present and new signers sign it, and every added key.</summary>
     /// <returns>Null if the address has these signers.</returns>
     /// <exception cref="ArgumentException">A signer is no public key.</exception>
-    /// <exception cref="PaymentException">The network lacks the rule, or the address has too few coins.</exception>
+    /// <exception cref="PaymentException">
+    /// The network lacks the rule, the address has too few coins, or a signer is an address with other signers.
+    /// </exception>
     public async Task<OrderDraft?> DraftSigners(SignerSet signers, CancellationToken cancellation = default) =>
-        await PlanChange(_ => Keyring.Validate(signers), cancellation) is var (id, order) ? await Draft(id, order, cancellation) : null;
+        await PlanChange(Keyring.Validate(signers), keys => keys.FindAddress(signers), cancellation) is { } plan
+            ? await Draft(plan.Id, plan.Order, cancellation) ?? throw TakenByAnotherChange(plan.Id)
+            : null;
 
     /// <summary>Submits a signed draft, and returns when its id is final. Needs no key, and may be repeated by anybody.</summary>
     /// <returns>For a cancellation, whether it has come in time. Any other result is <see cref="OrderState.Paid"/>.</returns>
@@ -72,69 +91,96 @@ public sealed partial class BloomWallet
         var sender = new DraftSender(Payer, draft, rounds, cancellation);
         var run = new PaymentRun(Payer, draft.Id, draft.Content.Order, journaled: null, rounds, cancellation, sender);
         if (draft.Cancels) return await run.Cancel();
-        RequireRecord(await run.Pay(TimeSpan.MaxValue), draft.NewSigners);
+        RequireRecord(await run.Pay(TimeSpan.MaxValue), draft.Id, draft.NewSigners);
         return run.Status!;
     }
 
     /// <param name="newKey">The new key.</param>
-    /// <param name="store">Stores the new key. It is called after the checks, and before the change is sent.</param>
+    /// <param name="isGenerated">Whether the new key was generated just now, so that it cannot have been used.</param>
+    /// <param name="prepare">Gets the further signers that will lose their power. Runs after the checks, before anything is sent.</param>
     /// <param name="cancellation">Ends the wait.</param>
-    internal async Task Rekey(PrivateKey newKey, Action store, CancellationToken cancellation)
+    internal async Task Rekey(PrivateKey newKey, bool isGenerated, Func<Hash256[], Task> prepare, CancellationToken cancellation)
     {
         if (newKey.Address != _key.Address) throw new ArgumentException($"the key must name the address {_key.Address}", nameof(newKey));
         if (_key.Keys is not [var old] || old.PublicKey == newKey.PublicKey)
             throw new ArgumentException("the wallet must have one key, and the new one must differ", nameof(newKey));
 
         newKey.Probe();
-        var plan = await PlanChange(Replace, cancellation);
-        if (plan is var (planned, change) && await Estimate(planned, change, cancellation) is { Refusal: { } refusal })
-            throw new PaymentException(refusal);
-        store();
-        if (plan is var (id, order)) await Change(id, order, cancellation);
-
-        // If neither key signs, the refusal comes from the attempt to sign.
-        SignerSet Replace(SignerSet present) => SignerSet.TryCreate(
-            present.Threshold, [.. present.Keys.Where(key => key != old.PublicKey).Union([newKey.PublicKey])], out var next, out _)
-                ? next
-                : SignerSet.Of(newKey.PublicKey);
+        var plan = await PlanChange(
+            SignerSet.Of(newKey.PublicKey), keys => keys.FindRekeyFault(old.PublicKey, newKey.PublicKey, isGenerated), cancellation);
+        if (plan is { Present: { Threshold: > 1 } shared } && shared.Keys.Contains(old.PublicKey))
+            throw new PaymentException($"{_key.Address} needs the signatures of {shared}: use bloom signers") { LacksSigners = true };
+        if (plan is not null && await Estimate(plan.Id, plan.Order, cancellation) is { Refusal: { } refusal })
+            throw new PaymentException(refusal) { LacksSigners = !plan.Present.Keys.Contains(old.PublicKey) };
+        await prepare([.. plan?.Present.Keys.Except([old.PublicKey]) ?? []]);
+        if (plan is not null) await Change(plan, cancellation);
     }
 
-    /// <summary>Refuses the payment of one unit that somebody has made under the id of a change, without its record.</summary>
-    private static void RequireRecord(Payout payout, SignerSet? signers)
+    private static PaymentException TakenByAnotherChange(string id) =>
+        new($"another change has taken the id {id}, so this one can never be made: see bloom balance, and begin anew if it is still wanted")
+        {
+            Failure = PaymentFailure.OtherOrder,
+            NeedsNewDraft = true,
+        };
+
+    /// <summary>Compares the record, because all changes pay the same unit, and so have the same digest.</summary>
+    private static void RequireRecord(Payout payout, string id, SignerSet? signers)
     {
-        if (signers?.Equals(SignerRecord.Read(payout.Parts[0].Transaction)) == false)
-            throw new PaymentException("this change's id has another order: use other keys") { Failure = PaymentFailure.OtherOrder };
+        if (signers?.Equals(SignerRecord.Read(payout.Parts[0].Transaction)) == false) throw TakenByAnotherChange(id);
     }
 
-    private async Task Change(string id, WalletOrder order, CancellationToken cancellation) =>
-        RequireRecord(await Send(id, order, Timeout.InfiniteTimeSpan, cancellation), order.NewSigners);
+    private async Task Change(ChangePlan plan, CancellationToken cancellation) =>
+        RequireRecord(await Send(plan.Id, plan.Order, Timeout.InfiniteTimeSpan, cancellation), plan.Id, plan.Order.NewSigners);
+
+    /// <summary>Returns the first number whose id has no final claim, and whether it has a pending one.</summary>
+    private async Task<(int Number, bool IsPending)> FindNextChange(Rounds rounds, CancellationToken cancellation)
+    {
+        for (var first = 1; ;)
+        {
+            UInt128[] names =
+                [.. Enumerable.Range(first, Math.Min(4 * first, Claims.MaxNames)).Select(at => Marks.NameOf(ReservedIds.OfChange(at), 0))];
+            var (claims, whyBehind) = (await rounds.AskEach(() => Payer.Claims.Find(names, rounds, cancellation), _ => false))[^1];
+            if (whyBehind is not null) throw new NodeException(whyBehind);
+            if (Array.FindIndex(claims, claim => claim?.IsFinal != true) is >= 0 and var free)
+                return (first + free, claims[free] is not null);
+            first += names.Length;
+        }
+    }
 
     /// <summary>Returns the order that changes the signers; null as soon as it is final that they need no change.</summary>
-    private async Task<(string Id, WalletOrder Order)?> PlanChange(Func<SignerSet, SignerSet> change, CancellationToken cancellation)
+    /// <param name="next">The future signers.</param>
+    /// <param name="findFault">Returns what speaks against their keys; null if nothing does.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    private async Task<ChangePlan?> PlanChange(SignerSet next, Func<NewKeys, Task<string?>> findFault, CancellationToken cancellation)
     {
         var rounds = NewRounds(TimeSpan.MaxValue);
-        (string, WalletOrder)? plan = null;
+        ChangePlan? plan = null;
         var final = 0;
         await rounds.Repeat(async () =>
         {
+            // The number is read first. If a change comes between the two answers, the chain refuses the number.
+            var (number, isPending) = await FindNextChange(rounds, cancellation);
             var (funds, whyBehind) =
                 (await rounds.AskEach(() => _node.GetFunds(_key.Address, [UInt128.Zero], cancellation), _ => false))[^1];
             if (whyBehind is not null) throw new NodeException(whyBehind);
-            var (present, since) = (Keyring.ReadSigners(funds.Signers, _key.Address), funds.Signers?.Height ?? 0);
-            var next = change(present);
-            if (!next.Equals(present))
+            if (isPending || funds.PendingSigners is not null)
+            {
+                rounds.Note($"{Keyring.SignersChange}: waiting until a block decides");
+                return Outcome.Waiting;
+            }
+
+            var (keys, since) = (new NewKeys(_node, _key.Address, funds, cancellation), funds.Signers?.Height ?? 0);
+            if (!next.Equals(keys.Present))
             {
                 if (funds.CanSetSigners != true) throw new PaymentException(Keyring.LacksRule);
-                var height = new byte[sizeof(int)];
-                BinaryPrimitives.WriteInt32LittleEndian(height, since);
-                var id = $"signers-{Convert.ToHexStringLower(SHA256.HashData([.. height, .. next.ToBytes()]), 0, Mark.HalfLength)}";
-                plan = (id, DraftContent.OwnOrder(_key.Address, next));
+                if (await findFault(keys) is { } fault) throw new PaymentException(fault);
+                plan = new(ReservedIds.OfChange(number), DraftContent.OwnOrder(_key.Address, next), keys.Present);
                 return Outcome.Done;
             }
 
             // The signers are read again after their block is final, because that may be another block of the same height.
-            if (funds.PendingSigners is null && since <= final) return Outcome.Done;
-            if (funds.PendingSigners is not null || !await _node.IsFinal(since, cancellation)) return Outcome.Waiting;
+            if (since <= final) return Outcome.Done;
+            if (!await _node.IsFinal(since, cancellation)) return Outcome.Waiting;
             final = since;
             return Outcome.Advanced;
         }, cancellation);
@@ -149,4 +195,6 @@ public sealed partial class BloomWallet
             ? throw new PaymentException($"the journal has a payment for {plain}, which no draft can continue")
             : new DraftWriter(Payer, plain, rounds, cancellation);
     }
+
+    private sealed record ChangePlan(string Id, WalletOrder Order, SignerSet Present);
 }

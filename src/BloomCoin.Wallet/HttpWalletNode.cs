@@ -1,4 +1,5 @@
 using System.Net;
+using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization.Metadata;
 using BloomCoin.Chain;
 using BloomCoin.Wallet.Reading;
@@ -115,6 +116,18 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
 
         return first;
     }
+
+    public async IAsyncEnumerable<SignersFacts?> ListChanges(Hash256 address, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        for (var query = "limit=1000"; query is not null;)
+        {
+            var page = await Get($"addresses/{address}/history?{query}", ApiJson.Default.HistoryPage, cancellation);
+            foreach (var row in page.Transactions) yield return row.Signers;
+            query = page.Next?.Split('?')[^1];
+        }
+    }
+
+    public async Task<NetworkFacts?> DescribeNetwork(CancellationToken cancellation) => await ReadNetwork(cancellation);
 
     public Task<Receipt> GetReceipt(Hash256 txid, bool withSource, CancellationToken cancellation) =>
         Get($"transactions/{txid}/receipt{(withSource ? "?source=true" : "")}", ApiJson.Default.Receipt, cancellation);

@@ -39,6 +39,12 @@ internal interface IWalletNode
     /// <summary>Returns the first transaction within some heights by which one address pays another one; null if there is none.</summary>
     Task<Hash256?> FindFirstPayment(Hash256 payer, Hash256 payee, int fromHeight, int toHeight, CancellationToken cancellation);
 
+    /// <summary>Returns for each transaction in an address's history, newest first, the signers that it sets; null if none.</summary>
+    IAsyncEnumerable<SignersFacts?> ListChanges(Hash256 address, CancellationToken cancellation);
+
+    /// <summary>Returns the keys and the rules of the node's network; null if it has no definition.</summary>
+    Task<NetworkFacts?> DescribeNetwork(CancellationToken cancellation);
+
     /// <summary>Returns the receipt of a transaction. If there is none, the refusal says why.</summary>
     /// <remarks>On a private network it has a source only with <paramref name="withSource"/>.</remarks>
     Task<Receipt> GetReceipt(Hash256 txid, bool withSource, CancellationToken cancellation);

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Text;
 using System.Text.Json.Serialization;
 using BloomCoin.Chain;
 using BloomCoin.Keys;
@@ -12,8 +11,8 @@ namespace BloomCoin.Wallet;
 
 /// <summary>An order, a cancellation or a change of signers that goes from signer to signer (spec/payments 8). Immutable.</summary>
 /// <remarks>
-/// A draft exists only if its transactions do what its properties say, so a signer needs no node and need not trust its author. The
-/// exceptions are <see cref="FirstPart"/>, <see cref="Signers"/>, and the network, which <see cref="CheckNetwork"/> proves.
+/// A draft exists only if its transactions do what its properties say, so a signer needs no node. <see cref="CheckNetwork"/> proves the
+/// network and <see cref="FirstPart"/>, and must come before <see cref="Sign"/>. Only <see cref="Signers"/> stays the author's word.
 /// </remarks>
 [JsonConverter(typeof(HexJsonConverter<OrderDraft>))]
 public sealed class OrderDraft : IEncodedValue<OrderDraft>
@@ -32,10 +31,10 @@ public sealed class OrderDraft : IEncodedValue<OrderDraft>
     /// <summary>The file, which is JSON and contains no secret.</summary>
     public ReadOnlyMemory<byte> Bytes => _file.ToBytes();
 
-    /// <summary>The name of the network, as the author says.</summary>
+    /// <summary>The name of the network, which <see cref="CheckNetwork"/> proves.</summary>
     public string Network => _file.Network;
 
-    /// <summary>The genesis hash of the network, as the author says.</summary>
+    /// <summary>The genesis hash of the network, which <see cref="CheckNetwork"/> proves.</summary>
     public Hash256 Genesis => Content.Genesis;
 
     /// <summary>The owner of all coins that the draft spends.</summary>
@@ -47,8 +46,8 @@ public sealed class OrderDraft : IEncodedValue<OrderDraft>
     /// <summary>The id of the order.</summary>
     public string Id => _file.Id;
 
-    /// <summary>How many transactions of the order are final already, as the author says; 0 for a draft of a whole order.</summary>
-    /// <remarks>Only a node can confirm another number. A false one would let an id that is paid be paid once more.</remarks>
+    /// <summary>How many transactions of the order are final already; 0 for a draft of a whole order.</summary>
+    /// <remarks>A false number would let a paid id be paid once more, so <see cref="CheckNetwork"/> proves it.</remarks>
     public int FirstPart => _file.FirstPart;
 
     /// <summary>Whether the draft cancels its id.</summary>
@@ -56,6 +55,13 @@ public sealed class OrderDraft : IEncodedValue<OrderDraft>
 
     /// <summary>The signers that the draft gives the payer; null if it leaves them as they are.</summary>
     public SignerSet? NewSigners => Content.NewSigners;
+
+    /// <summary>The number of a change of signers; null for another draft, and for a change that can get no further signature.</summary>
+    /// <remarks>Nothing proves offline that it is the next number. Compare it with <c>wallet.FindNextChange()</c>.</remarks>
+    public int? ChangeNumber => NewSigners is null ? null : ReservedIds.NumberOf(Id);
+
+    /// <summary>What a signer must be told beside the properties, each in one line, such as a repeated row or a deceptive id.</summary>
+    public IReadOnlyList<string> Remarks => [.. DraftRules.ListRemarks(this)];
 
     /// <summary>Whom the draft pays. A draft that continues an order has only the payees that were left.</summary>
     public IReadOnlyList<Payee> Payees => Content.Payees.AsReadOnly();
@@ -76,14 +82,20 @@ public sealed class OrderDraft : IEncodedValue<OrderDraft>
     public IReadOnlyList<Hash256> SignedBy => [.. _signatures.Keys];
 
     /// <summary>Whose signatures the draft still needs, in one line; null if it can be submitted.</summary>
-    /// <remarks>New signers sign too, so that no typing mistake can lock the address.</remarks>
-    public string? Missing => (CountMissing(Signers), NewSigners is null ? 0 : CountMissing(NewSigners)) switch
+    /// <remarks>Every added key signs too, and the new threshold, so that no typing mistake can lock the address.</remarks>
+    public string? Missing
     {
-        (0, 0) => null,
-        (var present, 0) => Invariant($"{present} more of the signers"),
-        (0, var next) => Invariant($"{next} more of the new signers"),
-        var (present, next) => Invariant($"{present} more of the present signers, and {next} more of the new ones"),
-    };
+        get
+        {
+            // A change without a number can get no further signature, so the signatures that sufficed for it still do.
+            List<Hash256> added = ChangeNumber is null ? [] : [.. NewSigners!.Keys.Except(Signers.Keys).Except(_signatures.Keys)];
+            var (present, next) = (CountMissing(Signers), NewSigners is null ? 0 : CountMissing(NewSigners) - added.Count);
+            List<string> wanted = [.. added.Select(key => $"the added key {key}")];
+            if (present > 0) wanted.Insert(0, Invariant($"{present} more of the {(NewSigners is null ? "" : "present ")}signers"));
+            if (next > 0) wanted.Add(Invariant($"{next} more of the new signers"));
+            return wanted.Count == 0 ? null : string.Join(", and ", wanted);
+        }
+    }
 
     internal DraftContent Content { get; }
 
@@ -92,6 +104,18 @@ public sealed class OrderDraft : IEncodedValue<OrderDraft>
     /// <param name="draft">The draft.</param>
     /// <param name="fault">Why the file is damaged, altered, or no draft.</param>
     public static bool TryRead(ReadOnlySpan<byte> file, [NotNullWhen(true)] out OrderDraft? draft, [NotNullWhen(false)] out string? fault)
+    {
+        (draft, fault) = (null, DraftFile.TooLong);
+        if (file.Length > MaxLength) return false;
+        using var copy = new MemoryStream(file.ToArray());
+        return TryRead(copy, out draft, out fault);
+    }
+
+    /// <summary>Reads and verifies a draft that may come from anybody. Refuses any hostile file within 256 MiB of memory.</summary>
+    /// <param name="file">The whole file, which can seek. It stays open.</param>
+    /// <param name="draft">The draft.</param>
+    /// <param name="fault">Why the file is damaged, altered, or no draft.</param>
+    public static bool TryRead(Stream file, [NotNullWhen(true)] out OrderDraft? draft, [NotNullWhen(false)] out string? fault)
     {
         try
         {
@@ -105,35 +129,34 @@ public sealed class OrderDraft : IEncodedValue<OrderDraft>
         }
     }
 
-    /// <summary>Returns why the draft is not proved to spend coins of a network; null if it is.</summary>
+    /// <summary>Returns why the draft must not be signed for a network; null if it may be.</summary>
+    /// <remarks>
+    /// It proves that the coins are those of the network, and that the earlier parts of the order are paid. That needs a network with
+    /// votes. It also refuses whatever no wallet writes, such as an absurd fee.
+    /// </remarks>
     /// <param name="network">The network, from a definition that you trust: see <see cref="NetworkName.Read"/>.</param>
-    public string? CheckNetwork(ChainParameters network)
-    {
-        // Each transaction spends an output of the one before it, so the very first coin decides for all.
-        var first = Content.Steps[0].Transaction.Inputs[0].Spends.TxId;
-        return Genesis != network.GenesisHash ? $"it is for the network {Genesis}, and {network.Name} is {network.GenesisHash}"
-            : network.Definition?.CreateGenesisTransaction()?.Id == first ? null
-            : _file.Receipt is not { } json ? "it has no receipt for its first coin: write it anew when that coin is final"
-            : !Receipts.TryRead(Encoding.UTF8.GetBytes(json.GetRawText()), out var receipt, out var fault)
-                || !receipt.TryVerify(network, out var proof, out fault) ? $"the receipt for its first coin proves nothing: {fault}"
-            : proof.Transaction.Id != first ? "its receipt is not that of its first coin"
-            : null;
-    }
+    public string? CheckNetwork(ChainParameters network) => FindFault(network, needsReceipts: true);
 
     /// <summary>Returns the draft with the signatures of a key, whatever address the key names. Check its properties first.</summary>
     /// <exception cref="ArgumentException">The key is neither among <see cref="Signers"/> nor among <see cref="NewSigners"/>.</exception>
+    /// <exception cref="InvalidOperationException">The draft is a change of signers without a number.</exception>
     /// <exception cref="SignerException">The external signer of the key has failed.</exception>
     public OrderDraft Sign(PrivateKey key)
     {
         if (!IsAsked(Content, key.PublicKey))
             throw new ArgumentException($"the key {key.PublicKey} is no signer of {Payer}", nameof(key));
         if (_signatures.ContainsKey(key.PublicKey)) return this;
+        if (NewSigners is not null && ChangeNumber is null) throw new InvalidOperationException(DraftRules.Unnumbered);
         byte[][] made = [.. Content.Steps.Select(step => Keyring.SignatureOf(step.Transaction, key))];
-        var entry = new DraftSignatures($"{key.PublicKey}", Array.ConvertAll(made, Convert.ToHexStringLower));
+        var entry = new DraftSignatures($"{key.PublicKey}", made);
         return new(_file with { Signatures = [.. _file.Signatures, entry] }, Content, new(_signatures) { [key.PublicKey] = made });
     }
 
-    static OrderDraft IEncodedValue<OrderDraft>.Read(ReadOnlySpan<byte> bytes) => Of(DraftFile.Parse(bytes));
+    static OrderDraft IEncodedValue<OrderDraft>.Read(ReadOnlySpan<byte> bytes) =>
+        TryRead(bytes, out var draft, out var fault) ? draft : throw new FormatException(fault);
+
+    /// <summary>Checks as <see cref="CheckNetwork"/> does, but a definition without votes excuses the receipts.</summary>
+    internal string? FindFault(ChainParameters network) => FindFault(network, needsReceipts: network.Definition?.HasVotes == true);
 
     /// <exception cref="FormatException">The file is damaged or altered.</exception>
     internal static OrderDraft Of(DraftFile file)
@@ -142,7 +165,7 @@ public sealed class OrderDraft : IEncodedValue<OrderDraft>
         foreach (var entry in file.Signatures)
         {
             var key = ReadHash(entry?.Key, "the key of a signature");
-            byte[][] made = [.. entry!.Signatures.Select(hex => ReadBytes(hex, "a signature"))];
+            byte[][] made = [.. entry!.Signatures.Select(signature => signature ?? [])];
             Require(IsAsked(content, key) && signatures.TryAdd(key, made), $"{key} has signed twice, or is no signer");
             Require(
                 made.Length == content.Steps.Count
@@ -154,9 +177,21 @@ public sealed class OrderDraft : IEncodedValue<OrderDraft>
         return new(file, content, signatures);
     }
 
+    /// <summary>Returns the draft with the further signatures of a copy that has the same transactions.</summary>
+    internal OrderDraft WithSignaturesOf(OrderDraft copy) =>
+        copy._file.Signatures.Where(entry => !_signatures.ContainsKey(Hash256.Parse(entry.Key))).ToList() is [_, ..] further
+            ? Of(_file with { Signatures = [.. _file.Signatures, .. further] })
+            : this;
+
     /// <summary>Returns a transaction with its signatures.</summary>
     internal Transaction Attach(int step) =>
         Signers.Attach(Content.Steps[step].Transaction, Payer, _signatures.ToDictionary(one => one.Key, one => one.Value[step]));
+
+    private string? FindFault(ChainParameters network, bool needsReceipts) =>
+        Genesis != network.GenesisHash ? $"it is for the network {Genesis}, and {network.Name} is {network.GenesisHash}"
+        : Network != network.Name ? $"it is for the network {network.Name}, but its author has given that network another name"
+        : (needsReceipts ? DraftRules.FindUnproved(this, _file, network) : null)
+            ?? DraftRules.FindFault(this, network.Definition?.FeeRateAt(int.MaxValue));
 
     private int CountMissing(SignerSet signers) => Math.Max(0, signers.Threshold - signers.Keys.Count(_signatures.ContainsKey));
 

@@ -52,10 +52,15 @@ internal abstract class NodeStub : IWalletNode
 
     public virtual Task<bool> HasFeeRate(int height, CancellationToken cancellation) => Task.FromResult(false);
 
-    public Task<Receipt> GetReceipt(Hash256 txid, bool withSource, CancellationToken cancellation) =>
+    public virtual IAsyncEnumerable<SignersFacts?> ListChanges(Hash256 address, CancellationToken cancellation) =>
+        AsyncEnumerable.Empty<SignersFacts?>();
+
+    public virtual Task<NetworkFacts?> DescribeNetwork(CancellationToken cancellation) => Task.FromResult<NetworkFacts?>(null);
+
+    public virtual Task<Receipt> GetReceipt(Hash256 txid, bool withSource, CancellationToken cancellation) =>
         throw new NodeException("there are no votes") { Status = HttpStatusCode.NotFound };
 
-    public Task<bool> HasVotes(int height, CancellationToken cancellation) => Task.FromResult(false);
+    public virtual Task<bool> HasVotes(int height, CancellationToken cancellation) => Task.FromResult(false);
 
     public Task<ulong?> FindFee(Transaction transaction, CancellationToken cancellation) => Task.FromResult<ulong?>(null);
 

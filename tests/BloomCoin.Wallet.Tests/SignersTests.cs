@@ -7,7 +7,7 @@ using BloomCoin.Testing;
 namespace BloomCoin.Wallet.Tests;
 
 /// <summary>spec/payments 8: a new key, several signers, and the drafts that go from one to the next.</summary>
-public sealed class SignersTests : IDisposable
+public sealed partial class SignersTests : IDisposable
 {
     private const ulong Coin = 100_000_000;
 
@@ -56,10 +56,6 @@ public sealed class SignersTests : IDisposable
         Assert.True((await fresh.Pay("one", Bob)).IsRepeated);
         Assert.Equal(count, _chain.Transactions.Count);
         Assert.False((await fresh.Pay("two", Bob)).IsRepeated);
-
-        // The same change is a new order after the way back.
-        await fresh.Rekey(_keys[0]);
-        await old.Rekey(next);
         Assert.Equal(SignerSet.Of(next.PublicKey), _node.Present.Signers);
     }
 
@@ -74,8 +70,10 @@ public sealed class SignersTests : IDisposable
         await Assert.ThrowsAsync<ArgumentException>(() => wallet.ChangeSigners(signers, [_keys[1], _keys[1], _keys[5]]));
         await Assert.ThrowsAsync<ArgumentException>(() => wallet.DraftSigners(new SignerSet(1, [Address, default])));
 
-        var draft = Sign((await wallet.DraftSigners(signers))!, 0, 1);
-        Assert.Equal("1 more of the new signers", draft.Missing);
+        await Assert.ThrowsAsync<ArgumentException>(() => wallet.ChangeSigners(signers, _keys[1..3]));
+
+        var draft = Sign((await wallet.DraftSigners(signers))!, 0, 1, 2);
+        Assert.Equal($"the added key {_keys[3].PublicKey}", draft.Missing);
         Assert.True((await Assert.ThrowsAsync<PaymentException>(() => wallet.Submit(draft))).LacksSigners);
         _node.HasRule = false;
         Assert.Contains("--signers", (await Assert.ThrowsAsync<PaymentException>(() => wallet.ChangeSigners(signers, _keys))).Message);
@@ -154,7 +152,6 @@ public sealed class SignersTests : IDisposable
         Assert.True((await Assert.ThrowsAsync<PaymentException>(() => Open().Submit(draft))).NeedsNewDraft);
         Assert.Throws<ArgumentException>(() => draft.Sign(_keys[7]));
         Assert.StartsWith("it is for the network", draft.CheckNetwork(ChainParameters.Mainnet));
-        Assert.StartsWith("it has no receipt", draft.CheckNetwork(ChainParameters.Devnet));
     }
 
     [Fact]
@@ -164,14 +161,6 @@ public sealed class SignersTests : IDisposable
         Assert.True(OrderDraft.TryRead(file, out var draft, out var fault), fault);
         Assert.Equal([new Payee(TestBlocks.Bob, 1_250_000_000, "INV-42")], draft.Payees);
         Assert.Equal(("BANK-0001", (UInt128)416, "1 more of the signers"), (draft.Id, draft.Fee, draft.Missing));
-    }
-
-    [Theory, InlineData(OrderDraft.MaxLength + 1, ' '), InlineData(3_000_000, ',')]
-    public void An_overlong_file_is_refused_before_it_is_parsed(int length, char filling)
-    {
-        var file = new byte[length];
-        Array.Fill(file, (byte)filling);
-        Assert.Equal((false, "it is longer than any draft"), (OrderDraft.TryRead(file, out _, out var fault), fault));
     }
 
     [Fact]

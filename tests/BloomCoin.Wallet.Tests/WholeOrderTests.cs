@@ -155,6 +155,20 @@ public sealed class WholeOrderTests : IDisposable
         Assert.Equal(PaymentFailure.OtherOrder, (await Assert.ThrowsAsync<PaymentException>(() => _wallet.Pay("false", order))).Failure);
     }
 
+    [Theory, InlineData(5, false), InlineData(6, true)]
+    public async Task A_record_of_succession_counts_only_below_the_rule_of_signers(int signersFrom, bool counts)
+    {
+        _chain.Fund(_key.Address, 50 * Coin);
+        _chain.Add(OldRecords.Marked(NewCoin(TestBlocks.Alice), "x", new WalletOrder(Bob)));
+        _chain.Add(OldRecords.Record(NewCoin(_key.Address), 1, TestBlocks.Alice));   // in block 5
+        var node = new SignersNode(_chain, new ModelNode(_chain) { Seals = true }, _key.Address)
+        {
+            Facts = new("model", "", "", 5, null, [], []) { SignersFrom = signersFrom },
+        };
+        using var wallet = new BloomWallet(node, _key) { Time = new SkippingTime() };
+        Assert.Equal(counts, (await wallet.Pay("x", Bob)).IsRepeated);
+    }
+
     [Theory, InlineData(false), InlineData(true)]   // many tills, or many keys in a row
     public async Task No_number_of_records_stops_a_key(bool inRow)
     {

@@ -130,6 +130,19 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
         return first;
     }
 
+    public async IAsyncEnumerable<SignersFacts?> ListChanges(Hash256 address, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        TransactionPlace? before = null;
+        while ((await Translate(node.Ledger.GetHistory(address, before, count: 1000, cancellation))).Transactions is [.., var last] page)
+        {
+            foreach (var row in page) yield return SignersFacts.Of(row.Signers);
+            before = last.Place;
+        }
+    }
+
+    public async Task<NetworkFacts?> DescribeNetwork(CancellationToken cancellation) =>
+        await FindDefinition(cancellation) is { } definition ? NetworkFacts.Of(ChainParameters.Sealed(definition)) : null;
+
     public async Task<Receipt> GetReceipt(Hash256 txid, bool withSource, CancellationToken cancellation)
     {
         var (receipt, whyNot) = await Translate(node.Chain.FindReceipt(txid, withSource, cancellation));

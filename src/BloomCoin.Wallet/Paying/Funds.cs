@@ -116,7 +116,7 @@ internal sealed class Funds(AvailableFacts available, Keyring key, WalletOrder o
             : null;
         for (var paid = 0; refusal is null && paid < parts.Count;)
         {
-            var change = steps is [.., var last] ? last.Payment.ListChange() : [];
+            var change = steps is [.., var last] ? last.Payment.ListChange() : Required;
             if (Next(purse, parts[paid], change, out refusal, keeps: paid < parts.Count - 1 ? 1 : 0) is not [var step]) break;
             steps.Add(step with { Payment = step.Payment with { Transaction = Payer.WithVersion(step.Payment.Transaction, version) } });
             (paid, purse) = (step.Part is null ? paid : paid + 1, purse.After(steps[^1].Payment));

@@ -8,7 +8,8 @@ namespace BloomCoin.Wallet.Paying;
 /// </summary>
 /// <remarks>
 /// No wallet writes such a record. Each look-up also asks for the payer's next record, so a node that shows the coins of an earlier key
-/// shows its record too. Thread-safe.
+/// shows its record too. A record counts only below the height of the rule of signers, because a thief can leave one before the key is
+/// replaced. Thread-safe.
 /// </remarks>
 internal sealed class Predecessors(IWalletNode node, Hash256 payer)
 {
@@ -55,12 +56,13 @@ internal sealed class Predecessors(IWalletNode node, Hash256 payer)
     private static UInt128 NameOfRecord(int number) =>
         Marks.NameOf(FormattableString.Invariant($"{Marks.ReservedPrefix} predecessor {number}"), 0);
 
-    /// <summary>Returns the key that a record names; null if it is an ordinary payment under the id of a record.</summary>
+    /// <summary>Returns the key that a record names; null if it is an ordinary payment under the id of a record, or too late.</summary>
     private async Task<EarlierKey?> Resolve(Claim record, Rounds rounds, CancellationToken cancellation)
     {
         if (_settled.TryGetValue(record.Txid, out var known)) return known;
         var (named, height) = ((await record.Read(node, rounds, cancellation)).Transaction!.Outputs[1], record.Block!.Height);
         if (record.IsCancellation || named.Amount != 1 || named.Address == payer) return _settled[record.Txid] = null;
+        if (height >= (await rounds.AskAny(() => node.DescribeNetwork(cancellation)))?.SignersFrom) return _settled[record.Txid] = null;
 
         var move = await rounds.AskAny(() => node.FindFirstPayment(named.Address, record.Payer, height, height + MoveWithin, cancellation));
         var moved = move is not { } txid ? null : await rounds.AskAny(async () =>

@@ -8,6 +8,9 @@ namespace BloomCoin.Wallet.Signing;
 /// <summary>What the transactions of a draft do. Creating it checks that they do exactly what the file says (spec/payments 8).</summary>
 internal sealed class DraftContent
 {
+    /// <summary>More transactions than a file of real payees has room for. Each costs up to 16 checks of a signature.</summary>
+    private const int MaxSteps = 6000;
+
     /// <summary>The outputs that the next transaction may spend, as far as the file proves them.</summary>
     private readonly Dictionary<Hash256, Transaction> _known = [];
 
@@ -18,7 +21,11 @@ internal sealed class DraftContent
     {
         (Genesis, Payer) = (ReadHash(file.Genesis, "genesis"), ReadHash(file.Payer, "payer"));
         (Signers, NewSigners) = (ReadSigners(file.Signers), file.NewSigners is { } next ? ReadSigners(next) : null);
+        Require(file.Transactions.Count <= MaxSteps, DraftFile.TooLong);
         (Order, Parts) = ReadOrder(file);
+        Require(
+            file.FirstPart > 0 || !ReservedIds.Forbids(file.Id, isPayment: file.Cancels != true && NewSigners is null),
+            $"an id must not begin with {Marks.ReservedPrefix}");
         foreach (var source in file.Sources.Select(ReadTransaction)) _known[source.Id] = source;
 
         var (number, version) = (file.FirstPart, file.ComputeVersion());
@@ -71,11 +78,6 @@ internal sealed class DraftContent
     public static Hash256 ReadHash(string? text, string name) =>
         Hash256.TryParse(text, out var hash) ? hash : throw new FormatException($"{name} is not 64 hexadecimal digits");
 
-    public static byte[] ReadBytes(string? hex, string name) =>
-        hex is { Length: > 0 } && hex.Length % 2 == 0 && hex.All(char.IsAsciiHexDigit)
-        ? Convert.FromHexString(hex)
-        : throw new FormatException($"{name} is not an even number of hexadecimal digits");
-
     public static void Require([DoesNotReturnIf(false)] bool holds, string fault)
     {
         if (!holds) throw new FormatException(fault);
@@ -84,8 +86,8 @@ internal sealed class DraftContent
     private static SignerSet ReadSigners(SignersFacts facts) =>
         Keyring.Parse(facts) ?? throw new FormatException("its signers are not a threshold and 1 to 8 different keys");
 
-    private static Transaction ReadTransaction(string? hex) =>
-        Transaction.TryParse(ReadBytes(hex, "a transaction"), out var transaction, out _)
+    private static Transaction ReadTransaction(byte[]? bytes) =>
+        Transaction.TryParse(bytes, out var transaction, out _)
             ? transaction
             : throw new FormatException("the bytes of a transaction are damaged");
 

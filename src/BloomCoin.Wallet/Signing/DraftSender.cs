@@ -67,8 +67,10 @@ internal sealed class DraftSender(Payer payer, OrderDraft draft, Rounds rounds, 
         var stale = !_positions.ContainsKey(name) ? "a further part of the order has been paid meanwhile"
             : !Keyring.ReadSigners(funds.Signers, draft.Payer).Equals(draft.Signers) ? $"the signers of {draft.Payer} have changed"
             : _whyStale;
-        var advice = draft.NewSigners is null ? " with the same id, which pays nobody twice" : "";
-        return stale is not null ? new($"{stale}: write the draft anew{advice}") { NeedsNewDraft = true, Undecided = Undecided }
+        var advice = draft.NewSigners is null ? " with the same id, which pays nobody twice"
+            : $", and cancel the id {draft.Id} unless the new draft has it too, because its signatures stay valid";
+        return stale is not null
+            ? new($"{stale}: write the draft anew into a new file{advice}") { NeedsNewDraft = true, Undecided = Undecided }
             : draft.Missing is { } missing
                 ? new($"the draft must be signed by {missing}: pass it on for bloom sign") { LacksSigners = true }
             : draft.NewSigners is not null && funds.CanSetSigners != true ? new(Keyring.LacksRule)

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Text.Json;
 using BloomCoin.Chain;
 using BloomCoin.Keys;
 using BloomCoin.Wallet.Paying;
@@ -20,7 +19,6 @@ internal sealed class DraftWriter(Payer payer, string id, Rounds rounds, Cancell
     public async Task<OrderDraft?> Pay(WalletOrder order)
     {
         var parts = Marks.Split(id, order, Enumerable.Range(0, order.Payees.Count));
-        if (Funds.Check(parts, order) is { } fault) throw new PaymentException(fault);
         await Settle();
         foreach (var (number, part) in parts.Index())
         {
@@ -42,8 +40,6 @@ internal sealed class DraftWriter(Payer payer, string id, Rounds rounds, Cancell
 
     private static SignersFacts FactsOf(SignerSet signers) => new(signers.Threshold, [.. signers.Keys.Select(key => $"{key}")]);
 
-    private static string HexOf(Transaction transaction) => Convert.ToHexStringLower(transaction.Bytes.Span);
-
     /// <summary>Returns when each part of the id has a final claim, or none.</summary>
     private Task<bool> Settle() => rounds.Repeat(async () =>
     {
@@ -55,20 +51,14 @@ internal sealed class DraftWriter(Payer payer, string id, Rounds rounds, Cancell
 
     private async Task<OrderDraft> Write(WalletOrder order, int first, List<OrderPart> parts)
     {
-        if (first == 0 && id.StartsWith(Marks.ReservedPrefix, StringComparison.Ordinal))
-            throw new PaymentException($"an id must not begin with {Marks.ReservedPrefix}");
-        DraftFile? file = null;
+        OrderDraft? draft = null;
         await rounds.Repeat(
-            async () => (file = await TryWrite(order, first, parts)) is null ? Outcome.Waiting : Outcome.Done, cancellation);
-
-        // The signers will read these bytes, so the author is the first to learn what they would refuse.
-        return OrderDraft.TryRead(file!.ToBytes(), out var draft, out var fault)
-            ? draft
-            : throw new PaymentException($"this order cannot be written into a draft: {fault}");
+            async () => (draft = await TryWrite(order, first, parts)) is null ? Outcome.Waiting : Outcome.Done, cancellation);
+        return draft!;
     }
 
     /// <summary>Returns null while the coins or the signers wait for a block.</summary>
-    private async Task<DraftFile?> TryWrite(WalletOrder order, int first, List<OrderPart> parts)
+    private async Task<OrderDraft?> TryWrite(WalletOrder order, int first, List<OrderPart> parts)
     {
         var available =
             (await rounds.AskEach(() => payer.Node.GetFunds(_address, [parts[0].Mark.Name], cancellation), _ => false))[^1].Value;
@@ -89,6 +79,20 @@ internal sealed class DraftWriter(Payer payer, string id, Rounds rounds, Cancell
 
         var funds = new Funds(available, new Keyring(_address, []), order, blockTime: null);
         var steps = funds.Chain(parts, file.ComputeVersion(), out var refusal);
+        if (refusal is null && await payer.Node.HasVotes(Math.Max(available.Height, 1), cancellation))
+        {
+            var chosen = steps[0].Payment.Transaction.Inputs[0].Spends;
+            (var coin, var receipt, refusal) =
+                await FindProvedCoin(available.Outputs.Select(Funds.Convert).OrderBy(one => one.Output != chosen));
+            if (coin is { } other && other.Output != chosen)
+            {
+                funds.Required = [other];
+                steps = funds.Chain(parts, file.ComputeVersion(), out refusal);
+            }
+
+            file = file with { Receipt = receipt, Previous = first == 0 ? null : await ReadReceipt(_claims[first - 1]!.Txid) };
+        }
+
         if (refusal is { IsTemporary: false }) throw new PaymentException(refusal.Reason);
         if (refusal is not null)
         {
@@ -99,35 +103,59 @@ internal sealed class DraftWriter(Payer payer, string id, Rounds rounds, Cancell
         if (await funds.CheckFee(steps.MaxBy(step => step.Length)!, payer.Node, cancellation) is { } cheap)
             throw new PaymentException(cheap);
         var transactions = steps.ConvertAll(step => step.Payment.Transaction);
-        return file with
-        {
-            Transactions = transactions.ConvertAll(HexOf),
-            Sources = await ReadSources(transactions),
-            Receipt = await FindReceipt(transactions[0].Inputs[0].Spends.TxId),
-        };
+        file = file with { Transactions = transactions.ConvertAll(one => one.Bytes.ToArray()), Sources = await ReadSources(transactions) };
+
+        // The signers will read these bytes, so the author is the first to learn what they would refuse.
+        return OrderDraft.TryRead(file.ToBytes(), out var draft, out var fault)
+            && (fault = DraftRules.FindFault(draft, available.FeeRate)) is null
+                ? draft
+                : throw new PaymentException($"this order cannot be written into a draft: {fault}");
     }
 
-    private async Task<List<string>> ReadSources(List<Transaction> transactions)
+    private async Task<List<byte[]>> ReadSources(List<Transaction> transactions)
     {
-        var (sources, length) = (new List<string>(), 0);
+        var (sources, length) = (new List<byte[]>(), 0);
         var makers = transactions.SelectMany(transaction => transaction.Inputs, (_, input) => input.Spends.TxId);
         foreach (var txid in makers.Except(transactions.Select(transaction => transaction.Id)))
         {
-            sources.Add(HexOf(await payer.Node.Read(txid, cancellation) ?? throw NodeException.Lag($"the node lacks transaction {txid}")));
-            if ((length += sources[^1].Length) > DraftFile.MaxLength)
+            sources.Add((await Read(txid)).Bytes.ToArray());
+            if ((length += 2 * sources[^1].Length) > DraftFile.MaxLength)
                 throw new PaymentException("the transactions that have made the coins are too long for a draft: pay in smaller orders");
         }
 
         return sources;
     }
 
-    /// <summary>Returns null for a coin that is not final or exists from the start, and on a network without votes.</summary>
-    private async Task<JsonElement?> FindReceipt(Hash256 txid)
+    private async Task<Transaction> Read(Hash256 txid) =>
+        await payer.Node.Read(txid, cancellation) ?? throw NodeException.Lag($"the node lacks transaction {txid}");
+
+    /// <summary>Returns the first coin that proves the network: by its receipt, or because it exists from the start.</summary>
+    private async Task<(SpendableCoin? Coin, Receipt? Receipt, FundsRefusal? Refusal)> FindProvedCoin(IEnumerable<SpendableCoin> coins)
+    {
+        var mayCome = false;
+        foreach (var coin in coins.DistinctBy(coin => coin.Output.TxId))
+        {
+            var txid = coin.Output.TxId;
+            if (await FindReceipt(txid, withSource: false) is { } receipt) return (coin, receipt with { Source = null }, null);
+            if ((await Read(txid)).IsGenesis) return (coin, null, null);
+
+            // Only a coin from before the first votes stays without a receipt.
+            mayCome = mayCome || (await payer.Node.Find(txid, cancellation))?.Block is not { } block || !block.IsFinal()
+                || await payer.Node.HasVotes(block.Height, cancellation);
+        }
+
+        var advice = mayCome ? "" : ": pay the address one unit, and write the draft again";
+        return (null, null, new($"no coin of the address has a receipt{advice}", IsTemporary: mayCome));
+    }
+
+    private async Task<Receipt> ReadReceipt(Hash256 txid) =>
+        await FindReceipt(txid, withSource: true) ?? throw NodeException.Lag($"the node has no receipt for transaction {txid}");
+
+    private async Task<Receipt?> FindReceipt(Hash256 txid, bool withSource)
     {
         try
         {
-            var receipt = await payer.Node.GetReceipt(txid, withSource: false, cancellation);
-            return JsonSerializer.SerializeToElement(receipt with { Source = null }, ApiJson.Default.Receipt);
+            return await payer.Node.GetReceipt(txid, withSource, cancellation);
         }
         catch (NodeException missing) when (missing.Status == HttpStatusCode.NotFound)
         {

@@ -29,13 +29,14 @@ internal sealed class Keyring(Hash256 address, IReadOnlyList<PrivateKey> keys)
         .Select(key => AddressText.TryParsePayee($"{key}", out _, out var fault) ? null : $"the signer {key} {fault}")
         .FirstOrDefault(fault => fault is not null) is { } first ? throw new ArgumentException(first, nameof(signers)) : signers;
 
-    /// <summary>Shows that these keys can sign for an address with new signers.</summary>
+    /// <summary>Shows that these keys include every added one, and can sign for an address with the new signers.</summary>
     /// <exception cref="SignerException">An external signer has failed.</exception>
-    public void Prove(SignerSet signers)
+    public void Prove(SignerSet signers, SignerSet present)
     {
-        if (Choose(signers).Count < signers.Threshold)
-            throw new ArgumentException($"{signers} must be given, and must sign", nameof(signers));
-        Choose(signers).ForEach(key => key.Probe());
+        var given = keys.Where(key => signers.Keys.Contains(key.PublicKey)).ToList();
+        given.ForEach(key => key.Probe());
+        if (Choose(signers).Count < signers.Threshold || signers.Keys.Except(present.Keys).Except(given.Select(key => key.PublicKey)).Any())
+            throw new ArgumentException($"every added key must be given, and at least {signers}", nameof(signers));
     }
 
     /// <summary>Returns why these keys cannot sign for the address; null if they can.</summary>

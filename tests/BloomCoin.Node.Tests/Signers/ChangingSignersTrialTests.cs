@@ -46,7 +46,7 @@ public sealed class ChangingSignersTrialTests(PostgreSqlServer server) : IAsyncD
         var start = new WalletOrder([.. Enumerable.Repeat(new Payee(service.Address, 5_000_000), 8), new(treasury.Address, 50_000_000)]);
         using var bank = new BloomWallet(_apis[1], _network.Files.Keys[0]);
         await bank.Pay("start", start);
-        using (var alone = new BloomWallet(_apis[1], _keys[2])) await alone.ChangeSigners(before, _keys[2..4]);
+        using (var alone = new BloomWallet(_apis[1], _keys[2])) await alone.ChangeSigners(before, _keys[2..5]);
 
         using var end = new CancellationTokenSource();
         List<Task> running = [KeepPaying(service, 0, end.Token), KeepPaying(service, 1, end.Token), KeepPaying(treasury, 2, end.Token)];
@@ -58,7 +58,7 @@ public sealed class ChangingSignersTrialTests(PostgreSqlServer server) : IAsyncD
         running.Add(KeepTrying(service, SignerSet.Of(service.Address), [_keys[0]], end.Token));
         await AwaitOrders();
 
-        await HandOver(treasury.Address, after, [_keys[2], _keys[4], _keys[5], _keys[7]]);
+        await HandOver(treasury.Address, after, [_keys[2], .. _keys[4..8]]);
         treasury.Keys = [_keys[6], _keys[7]];
         running.Add(KeepTrying(treasury, before, [.. _keys[2..6]], end.Token));
         await AwaitOrders();

@@ -4,6 +4,7 @@ using BloomCoin.Chain;
 using BloomCoin.Cli.Commands.Network;
 using BloomCoin.Cli.Http;
 using BloomCoin.Cli.Terminal;
+using BloomCoin.Wallet.Signing;
 
 namespace BloomCoin.Cli.Commands.Accounts;
 
@@ -13,8 +14,8 @@ public static class BalanceCommand
     private const string Description = """
         Shows the balance of an address. All but two sums refer to the last block: the total, the part that the next block may spend, and
         the part that is not mature yet. What a payment can spend now is "available": it includes pending payments and their change.
-        "waiting" can be spent after the next block, because it depends on too many pending payments. Ends with 2 if the node is not
-        current.
+        "waiting" can be spent after the next block, because it depends on too many pending payments. "next change" is the id that the
+        next change of its signers must have. Ends with 2 if the node is not current.
         """;
 
     private const string Example = "bloom balance 712c8d5eac95a29dcff0c000690d37ba7457f2e71b5e9f496a15131de618292b --unspent";
@@ -31,6 +32,12 @@ public static class BalanceCommand
         command.SetAction((parsed, cancellation) => NodeCommand.ReadAccount(context, node, parsed, async api =>
         {
             var facts = await Read(context, api, parsed.GetValue(address), parsed.GetValue(unspent), cancellation);
+            if (facts is { CanSetSigners: true, Available: not null } && api.WhyNotCurrent is null)
+            {
+                using var wallet = new BloomWallet(api, parsed.GetValue(address), keys: []);
+                facts = facts with { NextChange = await wallet.FindNextChange(cancellation) };
+            }
+
             context.Show(facts, ApiJson.Indented.BalanceFacts, parsed.GetValue(json), BalanceText.WriteTo);
         }, cancellation));
         return command;
@@ -87,6 +94,7 @@ public static class BalanceText
         if (facts.Waiting is { } waiting) sheet.Add("waiting", sheet.Coins(waiting));
         sheet.Add("outputs", $"{facts.Outputs}");
         facts.Signers?.WriteTo(sheet, "signers", FormattableString.Invariant($"since block {facts.Signers.Height}"));
+        if (facts.NextChange is { } number) sheet.Add("next change", ReservedIds.OfChange(number));
         foreach (var unspent in facts.Unspent ?? []) unspent.WriteTo(sheet);
     }
 

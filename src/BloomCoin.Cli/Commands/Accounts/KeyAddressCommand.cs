@@ -11,7 +11,8 @@ public static class KeyAddressCommand
 {
     private const string Description = """
         Prints the address of a key file, also of one that openssl has made. bloom balance, history, request and pay take a key file in
-        place of its address too. After bloom rekey, the public key differs from the address, and is printed as well.
+        place of its address too. After bloom rekey, the public key differs from the address, and is printed as well. To make
+        the file a signer of another address, pass on that key.
         """;
 
     public static Command Create(CommandContext context)
@@ -24,8 +25,7 @@ public static class KeyAddressCommand
             var path = parsed.GetRequiredValue(file);
             var (names, fault) = Read(path, () => context.AskPassword($"Password of {path}: "));
             if (names is null) return context.End(ExitCode.Unusable, fault!);
-            var key = names.PublicKey == names.Address ? null : $"{names.PublicKey}";
-            return new KeyFacts($"{names.Address}", path, key).Print(context, parsed.GetValue(json));
+            return KeyFacts.Of(names, path).Print(context, parsed.GetValue(json));
         });
         return command;
     }
@@ -69,6 +69,9 @@ public static class KeyAddressCommand
 internal sealed record KeyFacts(
     string Address, string File, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Key = null)
 {
+    public static KeyFacts Of(KeyNames names, string path) =>
+        new($"{names.Address}", path, names.PublicKey == names.Address ? null : $"{names.PublicKey}");
+
     public int Print(CommandContext context, bool asJson) => context.Show(this, KeyJson.Default.KeyFacts, asJson, (_, sheet) =>
     {
         sheet.Add("address", sheet.Address(Address));

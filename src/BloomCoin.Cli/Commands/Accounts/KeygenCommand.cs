@@ -1,5 +1,6 @@
 using System.CommandLine;
 using BloomCoin.Chain;
+using BloomCoin.Cli.Commands.Paying;
 using BloomCoin.Keys;
 
 namespace BloomCoin.Cli.Commands.Accounts;
@@ -36,36 +37,46 @@ public static class KeygenCommand
             HelpName = "ADDRESS",
             CustomParser = result => HashParser.Parse(result, "an address"),
         };
+        var from = new Option<string?>("--from")
+        {
+            Description = "Generate no key. Copy the key and the address of this file, with the new password of --password or with none. "
+                + "The command asks for the old password first.",
+            HelpName = "KEY",
+        };
         var json = new JsonOption("Print JSON.");
-        var command = new Verb("keygen", Description, Example) { file, devnet, encrypt, agent, address, json };
+        var command = new Verb("keygen", Description, Example) { file, devnet, encrypt, agent, address, from, json };
         command.Validators.Add(result =>
         {
             var hasAgent = result.GetResult(agent) is not null;
             if (!hasAgent && result.GetResult(address) is not null) result.AddError("--address needs --agent");
             if (hasAgent && (result.GetValue(devnet) || result.GetValue(encrypt)))
                 result.AddError("--agent cannot be combined with --devnet or --password");
+            if (result.GetResult(from) is not null && (hasAgent || result.GetValue(devnet)))
+                result.AddError("--from cannot be combined with --agent or --devnet");
         });
         command.SetAction(parsed =>
         {
             var (path, asJson) = (parsed.GetRequiredValue(file), parsed.GetValue(json));
             if (File.Exists(path))
                 return context.End(ExitCode.Unusable, $"cannot write {path}: the file exists, and keys are never overwritten");
-            return parsed.GetValue(agent) is { } socket
-                ? NameAgent(context, path, socket, parsed.GetValue(address), asJson)
-                : Generate(context, path, parsed.GetValue(devnet), parsed.GetValue(encrypt), asJson);
+            if (parsed.GetValue(agent) is { } socket) return NameAgent(context, path, socket, parsed.GetValue(address), asJson);
+            var (made, fault) = parsed.GetValue(from) is { } source
+                ? PayCommand.Open(context, source)
+                : (parsed.GetValue(devnet) ? PrivateKey.OfDevnet() : PrivateKey.Generate(), null);
+            using var key = made;
+            return key is null ? context.End(ExitCode.Unusable, fault!) : Store(context, path, key, parsed.GetValue(encrypt), asJson);
         });
         return command;
     }
 
-    private static int Generate(CommandContext context, string path, bool isDevnet, bool isEncrypted, bool asJson)
+    private static int Store(CommandContext context, string path, PrivateKey key, bool isEncrypted, bool asJson)
     {
         var password = isEncrypted ? context.AskPassword("Password: ") : null;
         if (isEncrypted && password is null) return context.End(ExitCode.Unusable, "the password is empty");
         if (password is not null && Password.FindFault(password) is { } fault) return context.End(ExitCode.Unusable, fault);
         if (isEncrypted && context.ReadHidden is not null && context.AskPassword("Again: ") != password) return context.End(ExitCode.Unusable, "the two passwords differ");
 
-        using var key = isDevnet ? PrivateKey.OfDevnet() : PrivateKey.Generate();
-        return Write(context, path, key.Address, asJson, () =>
+        return Write(context, path, new(key.Address, key.PublicKey), asJson, () =>
         {
             if (password is null) KeyFile.Create(path, key);
             else KeyFile.Create(path, key, password);
@@ -79,7 +90,7 @@ public static class KeygenCommand
         {
             var keys = new SshAgent(socket, SshAgent.InteractiveTimeout).ListKeys();
             if (keys.FindAll(key => chosen is null || key == chosen) is [var address])
-                return Write(context, path, address, asJson, () => KeyFile.CreateForAgent(path, address, socket));
+                return Write(context, path, new(address, address), asJson, () => KeyFile.CreateForAgent(path, address, socket));
 
             var fault = chosen is null ? $"has {keys.Count} Ed25519 keys" : $"lacks the key {chosen}";
             var choices = string.Join(", ", keys.Take(MaxListedKeys)) + (keys.Count > MaxListedKeys ? ", ..." : "");
@@ -91,7 +102,7 @@ public static class KeygenCommand
         }
     }
 
-    private static int Write(CommandContext context, string path, Hash256 address, bool asJson, Action create)
+    private static int Write(CommandContext context, string path, KeyNames names, bool asJson, Action create)
     {
         try
         {
@@ -102,7 +113,7 @@ public static class KeygenCommand
             return context.End(ExitCode.Unusable, BlockFile.Describe("write", path, e));
         }
 
-        var facts = new KeyFacts($"{address}", path);
-        return context.Report($"created {path} with the key of {address}", _ => facts.Print(context, asJson));
+        var facts = KeyFacts.Of(names, path);
+        return context.Report($"created {path} with the key of {names.Address}", _ => facts.Print(context, asJson));
     }
 }

@@ -15,7 +15,8 @@ internal sealed class AllocationOption : Option<string[]>
         : base("--allocate")
     {
         Description = "Coins that an address owns from the start, or a table with the columns address and amount, saved as CSV. "
-            + "Repeat the option to name several. 2:KEY,KEY,KEY=AMOUNT gives them to a new address for which two of these keys sign.";
+            + "Repeat the option to name several. 2:KEY,KEY,KEY=AMOUNT gives them to a new address for which two of these keys sign. "
+            + "A KEY is a key file, or what bloom address prints for it: the key if it prints one, and otherwise the address.";
         HelpName = "ADDRESS=AMOUNT|FILE";
     }
 
@@ -40,13 +41,17 @@ internal sealed class AllocationOption : Option<string[]>
             allocations.AddRange(read.Select(payee => new TransactionOutput(payee.Amount, payee.Address)));
         }
 
-        return allocations;
+        // No node can be asked yet, so only this definition shows that a key is an address with other signers.
+        if (FirstSigners.Values.SelectMany(signers => signers.Keys).Where(FirstSigners.ContainsKey).ToList() is not [var shared, ..])
+            return allocations;
+        context.End(ExitCode.Unusable, $"--allocate: {shared} is an address with several signers, and no key");
+        return null;
     }
 
     /// <summary>Splits the amount, because a payment needs one output for each signature, and an output has a largest amount.</summary>
     private Payee[]? ReadShared(CommandContext context, string owner, string amount)
     {
-        var (signers, fault) = ReadSigners(owner);
+        var (signers, fault) = ReadSigners(context, owner);
         if (signers is null || !Amount.TryParse(amount, out var units)
             || units < (ulong)signers.Threshold || units > NetworkDefinition.MaxAllocated)
         {
@@ -61,15 +66,21 @@ internal sealed class AllocationOption : Option<string[]>
         return [.. Enumerable.Range(0, (int)count).Select(i => new Payee(address, (units + (ulong)i) / count))];
     }
 
-    private static (SignerSet? Signers, string? Fault) ReadSigners(string text)
+    private static (SignerSet? Signers, string? Fault) ReadSigners(CommandContext context, string text)
     {
-        if (text.Split(':') is not [var number, var list] || !int.TryParse(number, CultureInfo.InvariantCulture, out var threshold))
+        if (text.Split(':', 2) is not [var number, var list] || !int.TryParse(number, CultureInfo.InvariantCulture, out var threshold))
             return (null, "signers have the form THRESHOLD:KEY,KEY,KEY");
         var keys = new List<Hash256>();
         foreach (var one in list.Split(','))
         {
-            if (!AddressText.TryParsePayee(one, out var key, out var wrong)) return (null, $"{one} {wrong}");
-            keys.Add(key);
+            if (KeyAddressCommand.IsFile(one))
+            {
+                var (names, unusable) = KeyAddressCommand.Read(one, () => context.AskPassword($"Password of {one}: "));
+                if (names is null) return (null, unusable);
+                keys.Add(names.PublicKey);
+            }
+            else if (AddressText.TryParsePayee(one, out var key, out var wrong)) keys.Add(key);
+            else return (null, $"{one} {wrong}");
         }
 
         return SignerSet.TryCreate(threshold, keys, out var signers, out var fault) ? (signers, null) : (null, fault);

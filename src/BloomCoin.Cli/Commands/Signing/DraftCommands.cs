@@ -4,6 +4,7 @@ using BloomCoin.Chain;
 using BloomCoin.Cli.Commands.Accounts;
 using BloomCoin.Cli.Commands.Paying;
 using BloomCoin.Cli.Http;
+using BloomCoin.Wallet.Signing;
 
 namespace BloomCoin.Cli.Commands.Signing;
 
@@ -11,13 +12,15 @@ namespace BloomCoin.Cli.Commands.Signing;
 public static class DraftCommands
 {
     private const string SignersDescription = """
-        Writes a draft that gives an address other signers. Enough of the present signers and enough of the new ones then run bloom sign,
-        and anybody runs bloom submit. The address keeps its coins, its ids and its history. bloom balance shows its present signers.
+        Writes a draft that gives an address other signers. Enough of the present signers, enough of the new ones and every added key then
+        run bloom sign, and anybody runs bloom submit. The address keeps its coins, its ids and its history. bloom balance shows its present
+        signers, and the id of its next change. Only one of the drafts with that id can ever be made.
         """;
 
     private const string SubmitDescription = """
         Submits a draft that has enough signatures, and ends with 0 when what it does is final. It needs no key, and may be repeated, also
-        by several people at once. If the draft's coins were spent meanwhile, write it anew with the same id: the order is still paid once.
+        by several people at once. If the draft's coins were spent meanwhile, write it anew into a new file: the same id is still paid once.
+        A cancellation ends as bloom cancel does: with 0 if nobody was paid, with 1 if somebody was, and with 2 if it has failed.
         """;
 
     public static Command CreateSigners(CommandContext context, NodeOption node)
@@ -29,7 +32,8 @@ public static class DraftCommands
         };
         var keys = new Argument<Hash256[]>("KEY")
         {
-            Description = $"All future signers, 1 to {SignerSet.MaxKeys}: what bloom keygen has printed for each, or their key files.",
+            Description = $"All future signers, 1 to {SignerSet.MaxKeys}: their key files, or what bloom address prints for each. "
+                + "If it prints a key beside the address, name the key.",
             Arity = new ArgumentArity(1, SignerSet.MaxKeys),
             CustomParser = result => [.. result.Tokens.Select(token => ParseKey(result, token.Value))],
         };
@@ -49,7 +53,7 @@ public static class DraftCommands
         {
             if (!SignerSet.TryCreate(parsed.GetValue(threshold), parsed.GetRequiredValue(keys), out var signers, out var fault))
                 return context.End(ExitCode.Unusable, fault);
-            if (DraftFiles.WarnOf(signers) is { } warning && !parsed.GetValue(yes)
+            if (DraftRules.WarnOf(signers) is { } warning && !parsed.GetValue(yes)
                 && !await context.Confirm($"{warning}. Go on?", cancellation))
                 return context.End(ExitCode.Refused, "nothing was written: answer y to need all keys, or add --yes");
             return await NodeCommand.Run(context, node, parsed, async api =>

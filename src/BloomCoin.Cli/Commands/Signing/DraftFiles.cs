@@ -16,10 +16,8 @@ internal static class DraftFiles
         try
         {
             using var file = File.OpenRead(path);
-            if (!file.CanSeek || file.Length > OrderDraft.MaxLength) return (null, $"cannot use {path}: it is no draft");
-            var bytes = new byte[file.Length];
-            file.ReadExactly(bytes);
-            return OrderDraft.TryRead(bytes, out var draft, out var fault) ? (draft, null)
+            if (!file.CanSeek) return (null, $"cannot use {path}: it is no draft");
+            return OrderDraft.TryRead(file, out var draft, out var fault) ? (draft, null)
                 : (null, $"cannot use {path}: {fault}; it is damaged, altered or no draft, so ask its author for the original");
         }
         catch (Exception e) when (IsFileFailure(e))
@@ -28,7 +26,7 @@ internal static class DraftFiles
         }
     }
 
-    /// <summary>Makes a draft, saves it and shows it. Only an earlier draft of the same id is replaced.</summary>
+    /// <summary>Makes a draft, saves it and shows it. A repeated command keeps the signatures.</summary>
     /// <param name="context">The environment.</param>
     /// <param name="path">The file.</param>
     /// <param name="make">Returns the draft; null if there is nothing left to do.</param>
@@ -45,28 +43,35 @@ internal static class DraftFiles
             }
             catch (Exception failure) when (failure is PaymentException or InvalidDataException)
             {
-                return context.End(ExitCode.Refused, failure.Message);
+                return context.End(ExitCode.Refused, Escape(failure.Message));
             }
         });
 
-    /// <summary>Replaces a file, which is whole after a crash. Returns the line for the user if that fails.</summary>
-    public static string? Save(string path, OrderDraft draft)
+    /// <summary>Writes a draft. It replaces only a draft of the same id, and loses no signature.</summary>
+    /// <returns>What the file has now; or else the line for the user.</returns>
+    public static (OrderDraft? Saved, string? Fault) Save(string path, OrderDraft draft)
     {
         try
         {
+            if (!Path.Exists(path))
+                return DurableFile.TryCreate(path, draft.Bytes.Span) ? (draft, null) : (null, $"cannot write {path}: the file exists");
+
             var target = DurableFile.FollowLinks(path);
-            using (var file = new FileStream($"{target}.partial", FileMode.Create))
+            if (Read(target).Draft is not { } earlier || (earlier.Payer, earlier.Id) != (draft.Payer, draft.Id))
+                return (null, $"cannot write {path}: the file exists, and is no draft of this id");
+            if (earlier.SignedBy.Count > 0 && !earlier.Transactions.SequenceEqual(draft.Transactions))
             {
-                file.Write(draft.Bytes.Span);
-                DurableFile.Flush(file);
+                return (null, $"cannot write {path}: it has signatures for other bytes, which stay valid until the id is paid or cancelled. "
+                    + "To change the order, cancel the id. Otherwise submit that file, or name a new one if bloom submit says so");
             }
 
-            File.Move($"{target}.partial", target, overwrite: true);
-            return null;
+            var whole = draft.WithSignaturesOf(earlier);
+            DurableFile.Replace(target, whole.Bytes.Span);
+            return (whole, null);
         }
         catch (Exception e) when (IsFileFailure(e))
         {
-            return BlockFile.Describe("write", path, e);
+            return (null, BlockFile.Describe("write", path, e));
         }
     }
 
@@ -78,7 +83,7 @@ internal static class DraftFiles
     /// <summary>Writes everything that a signature agrees to.</summary>
     /// <param name="sheet">The output.</param>
     /// <param name="draft">The draft.</param>
-    /// <param name="isNetworkKnown">Whether a node or a definition has confirmed the network.</param>
+    /// <param name="isNetworkKnown">Whether a node or the receipts have confirmed the network and the earlier parts.</param>
     public static void Describe(FactSheet sheet, OrderDraft draft, bool isNetworkKnown)
     {
         var doubt = isNetworkKnown ? "" : ", as its author says";
@@ -88,10 +93,8 @@ internal static class DraftFiles
         sheet.Add("does", draft.Cancels ? "cancel this id, so that it pays nobody else"
             : draft.NewSigners is { } next ? $"hand the address and all its coins over to {next}"
             : "pay");
-        if (draft.FirstPart > 0)
-            sheet.Add("warning", $"this continues an order at transaction {draft.FirstPart + 1}: check that with bloom order");
+        if (draft.FirstPart > 0) sheet.Add("continues", $"the order at its transaction {draft.FirstPart + 1}{doubt}");
         foreach (var key in draft.NewSigners?.Keys ?? []) sheet.Add("new signer", sheet.Address(key));
-        if (draft.NewSigners is not null && WarnOf(draft.NewSigners) is { } warning) sheet.Add("warning", warning);
         foreach (var payee in draft.Payees)
         {
             sheet.Add("payee", $"{sheet.Address(payee.Address)} {sheet.Coins(payee.Amount)}");
@@ -102,6 +105,12 @@ internal static class DraftFiles
         sheet.Add("amount", sheet.Coins(draft.Amount));
         sheet.Add("fee", sheet.Coins(draft.Fee));
         sheet.Add("change", sheet.Coins(draft.Change));
+
+        // These come last, so that no list of payees pushes them off the screen.
+        foreach (var remark in draft.Remarks) sheet.Add("warning", remark);
+        if (isNetworkKnown) return;
+        var earlier = draft.FirstPart > 0 ? $", and that the id {Escape(draft.Id)} has paid only the transactions before this one" : "";
+        sheet.Add("not checked", $"that the coins are of this network{earlier}: that needs --network, and sealers that vote");
     }
 
     /// <summary>Writes who has signed, and what comes next.</summary>
@@ -111,11 +120,6 @@ internal static class DraftFiles
             sheet.Add(draft.SignedBy.Contains(key) ? "signed" : "not signed", sheet.Address(key));
         sheet.Add("next", draft.Missing is { } missing ? $"bloom sign {path} KEY --network FILE, by {missing}" : $"bloom submit {path}");
     }
-
-    /// <summary>Returns the risk of a threshold that needs all of several keys; null for any other.</summary>
-    public static string? WarnOf(SignerSet signers) => signers.Threshold > 1 && signers.Threshold == signers.Keys.Count
-        ? $"with {signers}, one lost key locks the address and its coins for good"
-        : null;
 
     /// <summary>Spells out the characters with which an author could hide or forge lines on a terminal.</summary>
     public static string Escape(string text) => string.Concat(text.EnumerateRunes().Select(letter =>
@@ -127,16 +131,12 @@ internal static class DraftFiles
 
     private static int Create(CommandContext context, string path, OrderDraft draft, bool asJson)
     {
-        var earlier = Path.Exists(path) ? Read(path).Draft : null;
-        if (Path.Exists(path) && (earlier is null || (earlier.Payer, earlier.Id) != (draft.Payer, draft.Id)))
-            return context.End(ExitCode.Unusable, $"cannot write {path}: the file exists, and is no draft of this id");
-
-        // A repeated command keeps the signatures.
-        var kept = earlier is { SignedBy.Count: > 0 } && earlier.Transactions.SequenceEqual(draft.Transactions) ? earlier : draft;
-        if (Save(path, kept) is { } fault) return context.End(ExitCode.Unusable, fault);
+        var (kept, fault) = Save(path, draft);
+        if (kept is null) return context.End(ExitCode.Unusable, fault!);
         return Report(context, $"wrote {path}", kept, asJson, sheet =>
         {
             Describe(sheet, kept, isNetworkKnown: true);
+            sheet.Add("note", "keep one draft of an address open at a time: a second one spends the same coins");
             DescribeState(sheet, kept, path);
         });
     }
@@ -147,13 +147,13 @@ internal static class DraftFiles
 internal sealed record DraftFacts(
     string Network, string Genesis, string Payer, string Id, int FirstPart, bool Cancels, SignersFacts? NewSigners,
     IReadOnlyList<DraftPayeeFacts> Payees, UInt128 Amount, UInt128 Fee, UInt128 Change, IReadOnlyList<string> Txids,
-    IReadOnlyList<string> SignedBy, string? Missing)
+    IReadOnlyList<string> SignedBy, string? Missing, IReadOnlyList<string> Remarks)
 {
     public static DraftFacts Of(OrderDraft draft) => new(
         draft.Network, $"{draft.Genesis}", $"{draft.Payer}", draft.Id, draft.FirstPart, draft.Cancels,
         draft.NewSigners is { } next ? new SignersFacts(next.Threshold, TextsOf(next.Keys)) : null,
         [.. draft.Payees.Select(payee => new DraftPayeeFacts($"{payee.Address}", payee.Amount, payee.Reference))],
-        draft.Amount, draft.Fee, draft.Change, TextsOf(draft.Transactions), TextsOf(draft.SignedBy), draft.Missing);
+        draft.Amount, draft.Fee, draft.Change, TextsOf(draft.Transactions), TextsOf(draft.SignedBy), draft.Missing, draft.Remarks);
 
     private static string[] TextsOf(IEnumerable<Hash256> hashes) => [.. hashes.Select(hash => $"{hash}")];
 }

@@ -13,8 +13,10 @@ namespace BloomCoin.Cli.Commands.Signing;
 /// <param name="path">The file to write.</param>
 internal sealed class DraftPayment(CommandContext context, BloomWallet wallet, PayOptions options, string path)
 {
-    public Task<int> Write(WalletOrder payee, CancellationToken cancellation) =>
-        Write(() => wallet.Draft(options.IdOf(payee), payee with { Fee = options.Fee }, cancellation));
+    public Task<int> Write(WalletOrder order, CancellationToken cancellation) => DraftFiles.Write(context, path, async () =>
+    {
+        return await wallet.Draft(options.IdOf(order), order with { Fee = options.Fee }, cancellation);
+    }, "this id is paid", options.AsJson);
 
     public async Task<int> WriteTable(NodeApi api, string file, ColumnChoice columns, CancellationToken cancellation)
     {
@@ -26,14 +28,6 @@ internal sealed class DraftPayment(CommandContext context, BloomWallet wallet, P
             return context.End(ExitCode.Unusable, $"{file} was begun without --id, so a draft could pay its rows again");
 
         table.WriteTo(new FactSheet(options.AsJson ? context.Error : context.Output));
-        return await Write(async () =>
-        {
-            var (id, rest) = options.PaysRest
-                ? await Rest.Find(wallet, options.IdOf(order), order, cancellation)
-                : (options.IdOf(order), order);
-            return rest is null ? null : await wallet.Draft(id, rest, cancellation);
-        });
+        return await Write(order, cancellation);
     }
-
-    private Task<int> Write(Func<Task<OrderDraft?>> make) => DraftFiles.Write(context, path, make, "this id is paid", options.AsJson);
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using BloomCoin.Chain;
 using BloomCoin.Cli.Commands.Paying;
 using BloomCoin.Cli.Http;
 using BloomCoin.Keys;
@@ -10,8 +11,8 @@ public sealed class RekeyCommand
 {
     private const string Description = """
         Replaces the key of an address, which keeps its coins, its ids and its history. NEW then names that address, so a program needs only
-        this file, and OLD can neither pay nor cancel. The command ends with 0 when the change is final. After any failure, repeat it, and
-        keep both files until then.
+        this file, and OLD can neither pay nor cancel. The command ends with 0 when it is final that NEW alone signs for the address. If the
+        address has further signers, the command lists them and asks. After any failure, repeat it, and keep both files until then.
         """;
 
     private const string Repeat = "keep both files, and repeat the command";
@@ -33,21 +34,22 @@ public sealed class RekeyCommand
             Description = "An unused key file from bloom keygen. If there is no such file, a key is generated, with the password of OLD.",
         };
         var json = new JsonOption("Print JSON.");
-        var command = new Verb("rekey", Description, "bloom rekey old.key new.key") { old, next, json };
+        var yes = new Option<bool>("--yes") { Description = "Do not ask before further signers of the address are removed." };
+        var command = new Verb("rekey", Description, "bloom rekey old.key new.key") { old, next, yes, json };
         command.SetAction((parsed, cancellation) => NodeCommand.Run(context, node, parsed, api =>
             new RekeyCommand(context, parsed.GetRequiredValue(old), parsed.GetRequiredValue(next))
-                .Run(api, parsed.GetValue(json), cancellation), cancellation));
+                .Run(api, parsed.GetValue(yes), parsed.GetValue(json), cancellation), cancellation));
         return command;
     }
 
-    private async Task<int> Run(NodeApi api, bool asJson, CancellationToken cancellation)
+    private async Task<int> Run(NodeApi api, bool isAgreed, bool asJson, CancellationToken cancellation)
     {
         var (opened, fault) = PayCommand.Open(_oldPath, () => _password = _context.AskPassword($"Password of {_oldPath}: "));
         using var old = opened;
         if (old is null) return _context.End(ExitCode.Unusable, fault!);
 
         var exists = Path.Exists(_newPath);
-        (opened, fault) = exists ? PayCommand.Open(_context, _newPath)
+        (opened, fault) = exists ? OpenNew()
             : old.Signer is null ? (PrivateKey.Generate(), null)
             : (null, $"there is no file {_newPath}: make it with bloom keygen, with --agent if the new key is in an agent too");
         using var read = opened;
@@ -55,15 +57,18 @@ public sealed class RekeyCommand
         if (read.PublicKey == old.PublicKey) return _context.End(ExitCode.Unusable, $"{_oldPath} and {_newPath} have the same key");
 
         // Afterwards the file no longer pays from the address that it names now.
-        if (exists && read.Address != old.Address
-            && (read.Address != read.PublicKey || (await api.GetBalance(read.Address, cancellation)).Total > 0))
+        if (read.Address != old.Address && read.Address != read.PublicKey)
             return _context.End(ExitCode.Refused, $"{_newPath} is in use for the address {read.Address}: name a new file");
 
         using var key = read.For(old.Address);
-        using var wallet = new BloomWallet(api, old);
+        using var wallet = new BloomWallet(api, old) { OnNote = line => _context.Error.WriteLine($"bloom: {line}") };
         try
         {
-            await wallet.Rekey(key, () => Store(key, exists ? read : null), cancellation);
+            await wallet.Rekey(key, isGenerated: !exists, async further =>
+            {
+                await AskToRemove(further, isAgreed, cancellation);
+                Store(key, exists ? read : null);
+            }, cancellation);
         }
         catch (PaymentException failure)
         {
@@ -84,13 +89,27 @@ public sealed class RekeyCommand
         }
 
         var change = $"{_newPath} signs for {key.Address}";
+        var note = $"{_oldPath} still signs for any other address that has it as a signer: replace it there with bloom signers";
+        if (asJson) await _context.Error.WriteLineAsync($"bloom: {note}");
         if (asJson) return _context.Report(change, new($"{key.Address}", $"{key.PublicKey}", _newPath), SigningJson.Default.RekeyFacts);
         return _context.Report(change, sheet =>
         {
             sheet.Add("address", sheet.Address(key.Address));
             sheet.Add("key", sheet.Address(key.PublicKey));
-            sheet.Add("state", $"final: {_newPath} signs for the address, and {_oldPath} does not. Keep a copy of {_newPath}");
+            sheet.Add("state", $"final: {_newPath} alone signs for the address, and {_oldPath} does not. Keep a copy of {_newPath}");
+            sheet.Add("note", note);
         });
+    }
+
+    /// <summary>Tries the password of the old key first, because a file that an earlier run has generated has that password.</summary>
+    private (PrivateKey? Key, string? Fault) OpenNew() =>
+        _password is not null && PayCommand.Open(_newPath, () => _password) is ({ } key, _) ? (key, null) : PayCommand.Open(_context, _newPath);
+
+    private async Task AskToRemove(Hash256[] further, bool isAgreed, CancellationToken cancellation)
+    {
+        foreach (var signer in further) await _context.Error.WriteLineAsync($"bloom: the key {signer} signs for this address too");
+        if (further.Length > 0 && !isAgreed && !await _context.Confirm("A thief may have added such a key. Remove each one?", cancellation))
+            throw new PaymentException("nothing was changed: answer y or add --yes to remove every other signer, or use bloom signers");
     }
 
     /// <summary>Puts on the disk what the new key needs, before the chain learns of it.</summary>

@@ -11,8 +11,8 @@ public sealed class SignCommand
 {
     private const string Description = """
         Shows what a draft will do, asks, and adds your signature to its file. It needs no node. What it shows is checked against the bytes
-        that you sign, so you need not trust the author. Without a key, it only shows the draft. A signature cannot be withdrawn: to stop a
-        signed order, cancel its id.
+        that you sign, and against the definition. Only you can tell whether the order is due: compare its id with your records, letter by
+        letter. Without a key, it only shows the draft. A signature cannot be withdrawn: to stop a signed order, cancel its id.
         """;
 
     private readonly Argument<string> _file = new("FILE") { Description = "The draft, from bloom pay, cancel or signers with --draft." };
@@ -61,8 +61,7 @@ public sealed class SignCommand
 
             // A network without votes has no receipts, so only the author's word can be checked there.
             isProved = network.Definition?.HasVotes == true;
-            if ((isProved || draft.Genesis != network.GenesisHash) && draft.CheckNetwork(network) is { } foreign)
-                return context.End(ExitCode.Refused, $"{path} is not signed: {foreign}");
+            if (draft.FindFault(network) is { } refusal) return context.End(ExitCode.Refused, $"{path} is not signed: {refusal}");
             context.Symbol = network.Symbol;
         }
 
@@ -77,13 +76,16 @@ public sealed class SignCommand
             using var key = opened;
             if (key is null) return context.End(ExitCode.Unusable, unusable!);
             if (!draft.Signers.Keys.Union(draft.NewSigners?.Keys ?? []).Contains(key.PublicKey))
-                return context.End(ExitCode.Refused, $"{path} is not signed: {keyFile} has the key {key.PublicKey}, which is no signer");
+                return context.End(ExitCode.Refused, $"{keyFile} has not signed: it has the key {key.PublicKey}, which is no signer");
             if (draft.Payer == key.PublicKey) await context.Error.WriteLineAsync($"bloom: the payer is the own address of {keyFile}");
             if (!parsed.GetValue(_yes) && !await context.Confirm($"Sign with {keyFile}?", cancellation))
-                return context.End(ExitCode.Refused, $"{path} is not signed: answer y to sign, or add --yes");
+                return context.End(ExitCode.Refused, $"{keyFile} has not signed: answer y to sign, or add --yes");
             try
             {
-                signed = signed.Sign(key);
+                // Each signature is saved at once, because the next key may fail.
+                if (signed.SignedBy.Contains(key.PublicKey)) continue;
+                (signed, fault) = DraftFiles.Save(path, signed.Sign(key));
+                if (signed is null) return context.End(ExitCode.Unusable, fault!);
             }
             catch (SignerException failure)
             {
@@ -92,7 +94,6 @@ public sealed class SignCommand
         }
 
         var change = signed == draft ? null : $"signed {path}";
-        if (change is not null && DraftFiles.Save(path, signed) is { } unsaved) return context.End(ExitCode.Unusable, unsaved);
         return DraftFiles.Report(context, change, signed, asJson, sheet => DraftFiles.DescribeState(sheet, signed, path));
     }
 }
