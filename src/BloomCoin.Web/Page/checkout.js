@@ -3,19 +3,21 @@ import { get } from "./api.js";
 import { onChange } from "./changes.js";
 import { listRepeats, lookUp } from "./claims.js";
 import { make, replace, urlWith } from "./dom.js";
-import { describeEarlier, findEarlier, noticeOfEarlier, timeOf } from "./earlier.js";
+import { describeRow, except, findEarlier, noticeOfEarlier, search, timeOf, withFinal } from "./earlier.js";
 import { isFinal } from "./final.js";
 import { keySetup, passwordInput } from "./keySetup.js";
 import { Cancelled, digestOf, hasOwnId, idOf, isRefund, join, nameOf, partsOf } from "./marks.js";
 import * as oldJournal from "./oldJournal.js";
 import { NotPaid, pauses } from "./order.js";
+import { describeOrder } from "./orderState.js";
 import { listPayees, showWhole } from "./orderView.js";
 import { payeesOf, pays, readTransaction, sumOf } from "./outputs.js";
 import { lessTheFee, quote } from "./payment.js";
 import { receiving } from "./receiving.js";
 import { checkRefund, sumRefunds } from "./refunds.js";
-import { CountedDigits, fault, largeAmount, party, quoted, receiptButton, sentence, ticket, verdict } from "./screen.js";
+import { fault, largeAmount, party, quoted, receiptButton, sentence, ticket, verdict } from "./screen.js";
 import { findKeyFault } from "./signers.js";
+import { counting, describeStanding, isCounted } from "./standing.js";
 import { decide, forgetOrder, fragmentOf, listRemembered, listUndecided, notice, remember } from "./undecided.js";
 import { parameter } from "./url.js";
 import { counted, network, parseAmount, price, symbol, transactionLink } from "./values.js";
@@ -26,7 +28,7 @@ import { readWhole } from "./wholeOrder.js";
  * @typedef {import("./order.js").Signer} Signer
  * @typedef {import("./earlier.js").Earlier} Earlier
  * @typedef {import("./order.js").Wanted & { refunds?: string[] }} Wanted With the txids of the earlier refunds of the same payment.
- * @typedef {Wanted & { txid: string, time?: string, fee?: number }} Paid
+ * @typedef {Wanted & Earlier & { fee?: number }} Paid
  * @typedef {import("./screen.js").Child} Child
  * @typedef {Signer & { unlock?: (password: string) => Promise<Signer> }} Key
  * @typedef {{ address: string, amount?: number, reference?: string, link: string, outputs?: Order["outputs"] }} Request
@@ -105,14 +107,11 @@ const warning = (id, words) => make("p", { id, className: "sentence warning", hi
  */
 async function describe(wanted, { txid, block } = { txid: "" }) {
   const transaction = await readTransaction(txid);
-  return { ...wanted, txid, time: block?.time, amount: sumOf(payeesOf(transaction)), fee: transaction.fee };
+  return { ...wanted, txid, isFinal: true, time: block?.time, amount: sumOf(payeesOf(transaction)), fee: transaction.fee };
 }
 
-/**
- * Returns whether the till had counted a payment when it asked for the rest.
- * @type {(order: Order, payment: { txid: string }) => boolean}
- */
-const isCounted = (order, { txid }) => order.counted?.includes(txid.slice(0, CountedDigits)) === true;
+/** @type {(entry: oldJournal.Entry, order: Order) => Paid} */
+const describeOld = (entry, order) => ({ ...entry, order, isFinal: true, time: entry.block?.time });
 
 /** @type {(wanted: Wanted) => Order} Returns the table, with its name, of which an order pays all rows or the rest. */
 const tableOf = ({ id, order }) => order.table ?? { ...order, id };
@@ -183,8 +182,8 @@ export class Checkout {
   }
 
   /**
-   * Shows an order. An earlier payment with its id is decided first. A request that is paid says so; any other order may be meant again,
-   * so the payer is asked.
+   * Shows an order. An earlier payment with its id is decided first. A request that has payments says how it stands; any other order may
+   * be meant again, so the payer is asked.
    * @param {Order} asked
    * @param {Child} [notes] What the payer must know before paying.
    * @param {boolean} isAgain Whether the payer wants to pay a request again.
@@ -199,7 +198,7 @@ export class Checkout {
     }
 
     order.id ??= await idOf(order);
-    const [{ found, nextId }, [listed]] = await Promise.all([listRepeats(payer, order.id), findEarlier(payer, order.payees)]);
+    const [{ found, nextId }, { rows }] = await Promise.all([listRepeats(payer, order.id), search(payer)]);
     const payments = found.filter(claim => claim.digest !== Cancelled), [last, paidLast] = [found.at(-1), payments.at(-1)];
     const next = { id: nextId, payer, order, amount: sumOf(order.payees), refunds: payments.map(claim => claim.txid) };
     for (const claim of found) if (isFinal(claim.block)) forgetOrder({ ...next, id: claim.id });
@@ -209,12 +208,10 @@ export class Checkout {
     // The id also finds a payment that is too old for the search of the history, or that a predecessor has made.
     const isPaid = paidLast && isFinal(paidLast.block)
       && pays(await readTransaction(paidLast.txid), order.payees, order.isAll || isRefund(order));
-    const paid = isPaid ? await describe({ ...next, id: paidLast.id }, paidLast) : old && { ...old, time: old.block?.time };
-    const earlier = paid && !listed.some(({ txid }) => txid === paid.txid) ? [...listed, { ...paid, isFinal: true }] : listed;
-    const uncounted = earlier.filter(one => !isCounted(order, one));
-    if (!order.isRequest || isAgain || sumOf(uncounted) < next.amount) await this.#ask(next, notes, { earlier: [earlier] });
-    else if (paid && uncounted.length === 1 && uncounted[0].txid === paid.txid) await this.#showPaid({ ...paid, order }, true);
-    else await this.#showEarlier(next, notes, uncounted);
+    const own = isPaid ? await describe({ ...next, id: paidLast.id }, paidLast) : old && describeOld(old, order);
+    const earlier = withFinal(findEarlier(rows, order)[0], own ? [own] : []);
+    if (!order.isRequest || isAgain || earlier.every(one => isCounted(order, one))) await this.#ask(next, notes, { earlier: [earlier] });
+    else await this.#showStanding(next, { notes, own, known: earlier });
   }
 
   /**
@@ -246,7 +243,8 @@ export class Checkout {
     const payer = this.#key.address, { found, nextId } = await listRepeats(payer, await idOf(table));
     const id = listRemembered(payer).some(one => one.id === nextId) ? nextId : found.at(-1)?.id;
     if (id) return this.#showTable({ ...table, id }, notes);
-    if (old) return this.#showPaid({ ...old, order: table, time: old.block?.time }, true);
+    const own = old && describeOld(old, table);
+    if (own) return this.#showStanding(own, { own });
     throw new Error("Give this payment a name, such as its month. The network pays each name once, also if you enter the table again.");
   }
 
@@ -259,22 +257,24 @@ export class Checkout {
     const payer = this.#key.address, rows = table.payees.length > 0 ? table : undefined, signal = this.close(), problem = fault();
     let shown = "";
     const refresh = async () => {
-      const whole = await readWhole(payer, `${table.id}`, rows), { stage, lastId, due, claims } = whole;
+      const whole = await readWhole(payer, `${table.id}`, rows), { stage, openIds, nextId, due, claims } = whole;
       const ask = () => due && this.#ask({ id: due.id, payer, order: due.order, amount: sumOf(due.order.payees) }, notes,
         { paidParts: due.paidParts, own: claims.map(claim => claim.txid) });
       const now = JSON.stringify([stage, claims.map(({ txid, block }) => [txid, isFinal(block)])]);
       if (signal.aborted || now === shown) return;
       if (due && stage === "unused") return ask();
       shown = now;
-      const isOpen = stage === "open" || stage === "pending", last = { id: lastId, payer, order: { ...join([]), isTable: true, table } };
-      if (!isOpen) forgetOrder({ ...last, amount: 0n });
-      replace(this.element, [...showWhole(whole, rows, rows ? paidHeadline : undefined),
-        due && action("rest", whole.payments.length > 0 ? "Pay the rest" : "Pay after all",
-          () => ask()?.catch(failure => problem.textContent = failure.message), "primary"), due && problem,
-        isOpen && action("cancel-order", "Cancel the rest", () => this.#cancelOrder({ ...last, amount: 0n, isSent: true })),
-        make("a", { id: "done", className: `button ${due || isOpen ? "quiet" : "primary"}`, href: exitUrl() },
+      const isOpen = openIds.length > 0, state = describeOrder(whole, table.payees, rows ? paidHeadline : "Paid");
+      const part = (/** @type {string} */ id) => ({ id, payer, order: { ...join([]), isTable: true, table }, amount: 0n, isSent: true });
+      for (const id of whole.endedIds) forgetOrder(part(id));
+      replace(this.element, [...showWhole(whole, state),
+        due && action("rest", "Pay the rest", () => ask()?.catch(failure => problem.textContent = failure.message), "primary"),
+        due && problem,
+        isOpen && action("cancel-order", "Cancel the rest", () => this.#cancelOrder(part(openIds[0]))),
+        state.mayClose && action("close", "Close this name", () => this.#cancelOrder(part(nextId)), "primary"),
+        make("a", { id: "done", className: `button ${due || isOpen || state.mayClose ? "quiet" : "primary"}`, href: exitUrl() },
           isOpen ? "Leave this page" : "Done"),
-        stage === "complete" && claims.length === 1 && receiptButton(claims[0].txid)]);
+        stage === "complete" && claims.length === 1 && receiptButton(claims[0].txid, whole.payments.length)]);
     };
     await refresh();
     if (!signal.aborted) this.#follow(refresh);
@@ -339,6 +339,7 @@ export class Checkout {
     const { payees, outputs } = join(parts.slice(paidParts)), rest = { ...order, outputs: [...outputs, ...blanks] };
     const name = await nameOf(id, paidParts), { latest: old } = await oldJournal.find(payer, order);
     const list = make("div", { hidden: !order.isTable }), repeat = warning("earlier"), hasNotice = order.refundedBefore === undefined;
+    const reach = make("p", { id: "reach", className: "note" });
     let agreed = wanted, isBusy = false;
     const begin = async (/** @type {boolean} */ cancels) => {
       if (isBusy) return;
@@ -352,7 +353,7 @@ export class Checkout {
       }
     };
     const refresh = async () => {
-      const history = await findEarlier(payer, payees);   // first, so that a payment with this id is not taken for another one
+      const { rows, limit } = await search(payer);   // first, so that a payment with this id is not taken for another one
       const [funds, refund] = await Promise.all([
         lookUp(payer, [name], one => !quote(rest, one, payer).isShort), checkRefund(payer, order, refunds)]);
       if (signal.aborted) return;
@@ -360,18 +361,18 @@ export class Checkout {
       if (isFinal(claim?.block)) return void this.#run({ ...wanted, isSent: true }, { isEarlier: true });
 
       // A button that the payer has already read never changes its meaning.
-      const found = history.map(some => some.filter(({ txid }) => txid !== claim?.txid && !own.includes(txid)));
-      const seen = new Set((earlier ?? found).flat().map(one => one.txid)), news = new Set(found.flat().filter(one => !seen.has(one.txid)));
-      if (news.size > 0 && hasNotice) return this.#showEarlier(wanted, notes, [...news]);
-      const before = found.map((some, at) => [...some,
-        ...earlier?.[at].filter(one => one.isFinal && !some.some(({ txid }) => txid === one.txid)) ?? []]);
-      const words = hasNotice ? noticeOfEarlier(payees, before) : undefined;
-      earlier ??= found;
+      const found = findEarlier(rows, { ...order, payees }, [claim?.txid, ...own]), seen = earlier ??= found;
+      const news = hasNotice ? except(found.flat(), seen.flat()) : [];
+      if (news.length > 0 && order.isTable) return this.#showOutdated(order, notes);
+      if (news.length > 0) return this.#showStanding({ ...wanted, order: counting(order, seen[0]) }, { notes, known: news });
+      const before = found.map((some, at) => withFinal(some, seen[at]));
+      const words = hasNotice ? noticeOfEarlier({ ...order, payees }, before) : undefined;
+      const states = payees.map((payee, at) => describeRow(payee, before[at]));
       Object.assign(repeat, { hidden: !words, textContent: words ?? "" });
-      if (order.isTable && list.dataset.shown !== JSON.stringify(before.map(describeEarlier))) {
-        list.dataset.shown = JSON.stringify(before.map(describeEarlier));
-        replace(list, [listPayees(payees.map((payee, at) =>
-          ({ ...payee, state: before[at].length > 0 ? `You ${describeEarlier(before[at])}` : undefined, isWarning: true })))]);
+      Object.assign(reach, { hidden: !limit || !hasNotice, textContent: limit ?? "" });
+      if (order.isTable && list.dataset.shown !== JSON.stringify(states)) {
+        list.dataset.shown = JSON.stringify(states);
+        replace(list, [listPayees(payees.map((payee, at) => ({ ...payee, state: states[at], isWarning: true })))]);
       }
 
       const cost = quote(rest, funds, payer), obstacle = findKeyFault(key, funds.signers) ?? ownRequest ?? refund.fault;
@@ -396,7 +397,7 @@ export class Checkout {
       begin(false);
     };
     this.#render(top, list, notes,
-      isPayee(key) && !ownRequest && sentence("This pays your own address."), ...others.map(other => notice(other, true)), repeat,
+      isPayee(key) && !ownRequest && sentence("This pays your own address."), ...others.map(other => notice(other, true)), repeat, reach,
       (isBegun || own.length > 0) && warning("begun", own.length > 0 ? "This pays only the rows of the table that are not paid."
         : "This payment was begun, and is not decided. If you pay now, it is still paid only once."),
       make("form", { onsubmit }, password && make("label", null, "Password of your key", password), problem, lack, button), less,
@@ -454,7 +455,7 @@ export class Checkout {
       if (order.isTable && !("hex" in run)) this.#insist(() => this.#showTable(tableOf(run), undefined, isBefore ? undefined : "You paid"));
       else if (outcome === "paid") this.#insist(async () => {
         const paid = await describe(run, claim);
-        if (!signal.aborted) await this.#showPaid(paid, isBefore, cancels);
+        if (!signal.aborted) await this.#showStanding(paid, { own: paid, isNew: !isBefore, isTooLate: cancels });
       });
       else if (outcome === "open") this.#insist(() => "hex" in run ? this.open(order) : this.#ask(run));
       else if (outcome === "cancelled") this.#showEnd(run, "Cancelled", "Nothing was paid, and this payment can never be made.");
@@ -502,55 +503,57 @@ export class Checkout {
   }
 
   /**
-   * Shows payments with other ids that pay the same payees for the same thing, in place of a button that would pay them again.
-   * @param {Wanted} wanted
+   * Takes the place of a button that could pay the rows of a table again.
+   * @param {Order} order
    * @param {Child} notes
-   * @param {Earlier[]} earlier
    */
-  async #showEarlier({ payer, order }, notes, earlier) {
-    const top = make("div", { className: "steps" }), problem = fault(), signal = this.close();
-    const txids = new Set(earlier.map(one => one.txid));
-    const draw = (/** @type {Earlier[]} */ now) => {
-      const told = [largeAmount(sumOf(now)), sentence(`You ${describeEarlier(now)}.`)];
-      const links = now.slice(0, MaxLinked).map(({ txid }) => /** @type {[string, Child]} */ (["Payment", transactionLink(txid)]));
-      replace(top, [
-        now.length === 0 ? verdict("unsure", "Not known", sentence("This node no longer has your payment. Another node may have it."))
-        : now.every(one => one.isFinal) ? verdict("sent", "You paid before", ...told) : verdict("pending", "Not final yet", ...told),
-        ticket([...whom(order.payees), ...links]),
-      ]);
-    };
-    const again = () => this.open(order.table ?? order, notes, true).catch(failure => problem.textContent = failure.message);
-    draw(earlier);
-    this.#render(top, make("a", { id: "done", className: "button primary", href: exitUrl() }, "Done"),
-      action("again", order.isTable ? "Check the table again" : "Pay more", again), problem);
-    if (earlier.every(one => one.isFinal)) return;
-    this.#follow(async () => {
-      const listed = [...new Set((await findEarlier(payer, order.payees)).flat())].filter(one => txids.has(one.txid));
-      if (!signal.aborted) draw([...listed, ...earlier.filter(one => one.isFinal && !listed.some(({ txid }) => txid === one.txid))]);
-    });
+  #showOutdated(order, notes) {
+    const problem = fault(), check = () => this.open(order.table ?? order, notes).catch(failure => problem.textContent = failure.message);
+    this.close();
+    this.#render(verdict("unsure", "Check the table again", sentence("Your payments to its addresses have changed meanwhile.")),
+      action("again", "Check the table", check, "primary"), problem, this.#cancelButton());
   }
 
   /**
-   * Looks unlike the till's result, because a payee must not trust the payer's screen.
-   * @param {Paid} paid
-   * @param {boolean} isEarlier
-   * @param {boolean} [isTooLate] Whether the payer has tried to cancel it.
+   * Shows what is paid of an order, and follows that. Looks unlike the till's result, because a payee must not trust the payer's screen.
+   * @param {Wanted} wanted
+   * @param {object} facts
+   * @param {Child} [facts.notes]
+   * @param {Paid} [facts.own] The payment that has the order's id.
+   * @param {Earlier[]} [facts.known] The payments with any id. Without them, the screen is only about the order's own payment.
+   * @param {boolean} [facts.isNew]
+   * @param {boolean} [facts.isTooLate]
    */
-  async #showPaid(paid, isEarlier, isTooLate) {
-    const { id, order, amount, fee = 0, txid } = paid, top = make("div"), problem = fault(), signal = this.close();
-    const words = isTooLate ? "It was too late to cancel. The payment is final." : "It is final. The payee sees it on their own screen.";
-    const draw = (/** @type {number} */ back) => replace(top, [back >= amount
-      ? verdict("refunded", "Refunded", largeAmount(amount), sentence("The payment was sent back to you."))
-      : verdict("sent", `You ${isRefund(order) ? "refunded" : "paid"}${isEarlier ? " before" : ""}`, largeAmount(amount),
-        sentence(back > 0 ? `${price(back)} of it was sent back to you.` : words))]);
-    draw(await sumRefunds(paid).catch(() => 0));
-    if (signal.aborted) return;
-    const again = () => this.open(order, undefined, true).catch(failure => problem.textContent = failure.message);
-    this.#render(top,
-      ticket([...whom(order.payees), ["Fee", fee > 0 && price(fee)], ["Time", timeOf(paid)], ["Payment", transactionLink(txid)]]),
-      make("a", { id: "done", className: "button primary", href: exitUrl() }, "Done"), receiptButton(txid),
-      ...isEarlier && !isRefund(order) && !order.isTable ? [action("again", "Pay this again", again), problem] : [],
-      !("hex" in paid) && make("p", { id: "order-id", className: "note whole" }, `Order id: ${id}`));
-    this.#follow(async () => draw(await sumRefunds(paid)));
+  async #showStanding({ payer, order }, { notes, own, known, ...occasion }) {
+    const problem = fault(), signal = this.close(), first = known?.filter(one => !isCounted(order, one)) ?? (own ? [own] : []);
+    const offer = (/** @type {Order} */ next, isAgain = false) =>
+      () => this.open(next, notes, isAgain).catch(failure => problem.textContent = failure.message);
+    let shown = "";
+    const draw = (/** @type {Earlier[]} */ payments, /** @type {bigint} */ refunded, /** @type {string | undefined} */ limit) => {
+      const { tone, headline, amount, words, rest, again } = describeStanding(order, payments, refunded, occasion);
+      const now = JSON.stringify([headline, words, payments.map(one => one.txid), limit]);
+      if (signal.aborted || now === shown) return;
+      shown = now;
+      const only = payments.length === 1 && payments[0].isFinal ? payments[0] : undefined;
+      const paid = only?.txid === own?.txid ? own : undefined;
+      const links = payments.slice(0, MaxLinked).map(({ txid }) => /** @type {[string, Child]} */ (["Payment", transactionLink(txid)]));
+      replace(this.element, [verdict(tone, headline, amount > 0 && largeAmount(amount), sentence(words)),
+        ticket([...whom(order.payees), ["Fee", Boolean(paid?.fee) && price(paid?.fee)], ["Time", only && timeOf(only)], ...links]),
+        rest?.isAdvised && action("rest", rest.label, offer(rest.order), "primary"),
+        make("a", { id: "done", className: `button ${rest?.isAdvised ? "quiet" : "primary"}`, href: exitUrl() },
+          rest?.isAdvised ? "Leave this page" : "Done"),
+        paid && receiptButton(paid.txid, order.payees.length), rest?.isAdvised === false && action("rest", rest.label, offer(rest.order)),
+        again && action("again", again, offer(order, true)), problem, limit && make("p", { id: "reach", className: "note" }, limit),
+        paid && !("hex" in paid) && make("p", { id: "order-id", className: "note whole" }, `Order id: ${paid.id}`)]);
+    };
+    const refresh = async () => {
+      const { rows, limit } = known ? await search(payer) : { rows: [] };
+      const payments = known ? withFinal(findEarlier(rows, order)[0], first).filter(one => !isCounted(order, one)) : first;
+      draw(payments, await sumRefunds(payer, order, payments), limit);
+    };
+
+    // A payment that is final is shown also while its refunds cannot be read.
+    await refresh().catch(() => draw(first, 0n, undefined));
+    if (!signal.aborted) this.#follow(refresh);
   }
 }

@@ -4,9 +4,17 @@ import { sumOf } from "./outputs.js";
 import { number, price } from "./values.js";
 
 /**
+ * @typedef {import("./marks.js").Order} Order
  * @typedef {import("./marks.js").Payee} Payee
  * @typedef {import("./tally.js").Row} Row
- * @typedef {{ txid: string, amount: number | bigint, time?: string, isFinal: boolean }} Earlier
+ *
+ * @typedef {object} Earlier
+ * @property {string} txid
+ * @property {number | bigint} amount
+ * @property {boolean} isFinal
+ * @property {string} [time]
+ * @property {string} [output] Missing for a payment that was found by its id.
+ * @property {string} [reference]
  */
 
 /** How many of the key's newest transactions are searched, and how many of them one request asks for. */
@@ -15,30 +23,56 @@ const MaxSearched = 1000, PageSize = 200;
 /** @type {Map<string, Row>} The final transactions that were read, newest first. A page has only one key. */
 let finals = new Map();
 
+/** @type {Row | undefined} The oldest transaction up to which none was left out; undefined if that is the key's first. */
+let horizon;
+
 /** @param {Payee} payee Without a reference, only an equal amount shows that the same thing may be meant. */
 const purposeOf = ({ address, amount, reference }) => reference ? `${address} for ${reference}` : `${address} ${amount}`;
 
 /**
- * Returns for each payee the payments that have its address and its reference, newest first, pending ones included.
+ * Searches the key's newest transactions, pending ones included. Says how far back it has looked, unless it has read all.
  * @param {string} payer
- * @param {Payee[]} payees
- * @returns {Promise<Earlier[][]>}
+ * @returns {Promise<{ rows: Row[], limit?: string }>}
  */
-export async function findEarlier(payer, payees) {
+export async function search(payer) {
   let count = 0;
   const fresh = await readHistory(payer, row => finals.has(row.txid) || ++count >= MaxSearched, PageSize);
+  if (count >= MaxSearched) horizon = fresh.at(-1);
   const rows = [...new Map([...fresh.map(row => /** @type {const} */ ([row.txid, row])), ...finals]).values()];
   finals = new Map(rows.filter(row => row.final).map(row => [row.txid, row]));
+  return { rows, limit: horizon && `This page has looked for earlier payments only back to ${timeOf(horizon)}.` };
+}
 
-  /** @type {Map<string, Earlier[]>} */
-  const found = new Map(payees.map(payee => [purposeOf(payee), []]));
-  for (const { txid, time, final = false, payments = [] } of rows.filter(row => row.sent > 0)) {
-    for (const { to: address, amount, reference } of payments)
-      found.get(purposeOf({ address, amount, reference }))?.push({ txid, amount, time, isFinal: final });
+/**
+ * Returns for each payee the payments with its address and its purpose, newest first. A row of a table may have been corrected in any
+ * cell, so it also gets the payments of the last transaction to its address.
+ * @param {Row[]} rows Newest first.
+ * @param {Pick<Order, "payees" | "isTable">} order
+ * @param {(string | undefined)[]} own The txids of the order itself.
+ * @returns {Earlier[][]}
+ */
+export function findEarlier(rows, { payees, isTable }, own = []) {
+  /** @type {Map<string, (Earlier & Payee)[]>} */
+  const paid = new Map(payees.map(({ address }) => [address, []]));
+  for (const { txid, time, final = false, payments = [] } of rows.filter(row => row.sent > 0 && !own.includes(row.txid))) {
+    for (const { to: address, ...payment } of payments) paid.get(address)?.push({ ...payment, address, txid, time, isFinal: final });
   }
 
-  return payees.map(payee => found.get(purposeOf(payee)) ?? []);
+  return payees.map(payee => (paid.get(payee.address) ?? [])
+    .filter((one, _, [last]) => (isTable && one.txid === last.txid) || purposeOf(one) === purposeOf(payee)));
 }
+
+/** @type {(some: Earlier[], others: Earlier[]) => Earlier[]} */
+export const except = (some, others) => {
+  const txids = new Set(others.map(one => one.txid));
+  return some.filter(one => !txids.has(one.txid));
+};
+
+/**
+ * Adds the final payments that a search lacks, because they are too old for it or a predecessor has made them.
+ * @type {(found: Earlier[], known: Earlier[]) => Earlier[]}
+ */
+export const withFinal = (found, known) => [...found, ...except(known.filter(one => one.isFinal), found)];
 
 /** @param {{ time?: string }} paid */
 export const timeOf = ({ time }) => time && new Date(time).toLocaleString("en", { dateStyle: "medium", timeStyle: "short" });
@@ -56,15 +90,27 @@ export function describeEarlier(earlier) {
 }
 
 /**
+ * Returns what a row of a table says of the earlier payments to its address; undefined without any.
+ * @param {Payee} payee
+ * @param {Earlier[]} earlier
+ */
+export function describeRow({ reference }, earlier) {
+  if (earlier.length === 0) return undefined;
+  const isOther = earlier.every(one => (one.reference ?? "") !== (reference ?? ""));
+  return `${isOther ? "With another reference, you" : "You"} ${describeEarlier(earlier)}`;
+}
+
+/**
  * Returns the notice above the button that pays; undefined without earlier payments.
- * @param {Payee[]} payees
+ * @param {Pick<Order, "payees" | "isTable">} order
  * @param {Earlier[][]} earlier
  */
-export function noticeOfEarlier(payees, earlier) {
+export function noticeOfEarlier({ payees, isTable }, earlier) {
   const count = earlier.filter(some => some.length > 0).length;
   if (count === 0) return undefined;
   const whom = `To this payee${payees[0].reference ? ", with this reference," : ""}`;
-  if (payees.length === 1) return `${whom} you ${describeEarlier(earlier[0])}. This is another payment.`;
-  return `You have already paid or sent money for ${number(count)} of these ${number(payees.length)} rows, as the list shows. `
-    + "This pays every row in full. To pay only what is missing, go back and change the table.";
+  if (!isTable) return `${whom} you ${describeEarlier(earlier[0])}. This is another payment.`;
+  const rows = payees.length === 1 ? "this address" : `the addresses in ${number(count)} of these ${number(payees.length)} rows`;
+  return `You have paid or sent money to ${rows} before, as the list shows. This pays every row in full. `
+    + "To see what an earlier table has left due, enter this one under that table's name.";
 }

@@ -8,6 +8,10 @@ import { fault, sentence } from "./screen.js";
 /** @param {string} id */
 export const passwordInput = id => make("input", { type: "password", id, required: true, autocomplete: "off" });
 
+/** @param {Key} key */
+export const fileNameOf = ({ address, publicKey }) =>
+  `bloom-${address.slice(0, 8)}${publicKey === address ? "" : `-${publicKey.slice(0, 8)}`}.key`;
+
 /**
  * A link that saves a key as a file.
  * @param {Key} key
@@ -17,7 +21,7 @@ export const saveKeyButton = (key, properties, label = "Save the key as a file")
   id: "save",
   className: "button",
   href: URL.createObjectURL(new Blob([key.file], { type: "text/plain" })),
-  download: `bloom-${key.address.slice(0, 8)}${key.publicKey === key.address ? "" : `-${key.publicKey.slice(0, 8)}`}.key`,
+  download: fileNameOf(key),
   ...properties,
 }, label);
 

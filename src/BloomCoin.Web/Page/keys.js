@@ -104,6 +104,9 @@ export function forget(key) {
   if (!hasOtherKey(key)) localStorage.removeItem(Stored);
 }
 
+// Loads the page again when another tab has replaced or removed the key, so that no tab goes on with the old one.
+export const followKey = () => addEventListener("storage", ({ key }) => (key ?? Stored) === Stored && location.reload());
+
 export async function load() {
   const text = localStorage.getItem(Stored);
   return text === null ? undefined : isEncrypted(text) ? locked(text) : fromFile(text);

@@ -13,7 +13,7 @@ import { toHex } from "./bytes.js";
  * @property {boolean} [isAll] Whether the only payee gets all coins, in place of its amount.
  * @property {boolean} [isTable]
  * @property {boolean} [isRequest] Whether the payee has asked for this amount with a reference, which is meant to be paid once.
- * @property {string[]} [counted] The first digits of the txids that a till had counted when it asked for the rest.
+ * @property {string[]} [counted] The first digits of the txids that were counted when this amount was asked as the rest.
  * @property {number} [refundedBefore] For a refund, the units that had been sent back when it was offered.
  */
 
@@ -121,10 +121,14 @@ const sorted = rows => rows.map(row => ({ row, bytes: toHex(encode(lineOf(row.pa
  */
 export const restOf = (table, isDue) => ({ ...join(sorted(rowsOf(table).filter((_, at) => isDue(at)))), isTable: true, table });
 
+/** @type {(order: Order, amount: number) => Order} Returns an order of one payee with another amount. */
+export const withAmount = ({ payees: [payee], outputs: [first, ...texts], ...order }, amount) =>
+  ({ ...order, payees: [{ ...payee, amount }], outputs: [{ ...first, amount }, ...texts] });
+
 /** @type {(id: string, count: number) => string} Returns the id that pays the rest of an order. The order itself has the count 0. */
 export const restId = (id, count) => count === 0 ? id : `${id}#rest${count}`;
 
-/** @param {Order} order */
+/** @param {{ payees: { reference?: string }[] }} order */
 export const isRefund = ({ payees }) => payees.length === 1 && /^Refund [0-9a-f]{12}:\d+$/.test(payees[0].reference ?? "");
 
 /** @param {Order} order */

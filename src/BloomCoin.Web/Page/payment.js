@@ -1,5 +1,6 @@
 // Builds and signs payments as the bloom command does (spec/chain 4).
 import { fromHex, toHex } from "./bytes.js";
+import { withAmount } from "./marks.js";
 import { label } from "./signers.js";
 import { price, UnitsPerBloom } from "./values.js";
 
@@ -96,10 +97,12 @@ export function quote(order, funds, from, mark = "") {
   const { payment, join } = plan(order, funds, from, mark);
   if (payment || join) return { amount: payment?.amount ?? amount, fee: payment?.fee ?? 0n, payment, join };
   if (waiting > 0 && BigInt(available) + BigInt(waiting) >= amount) return { amount, fee: 0n };
+
+  // A cancellation and a change of signers pay only the address itself.
+  const needed = order.isAll || (amount === 1n && order.outputs[0].address === from)
+    ? "the fee" : `${price(amount)}${available >= amount ? " and the fee" : ""}`;
   const fault = [
-    order.isAll
-      ? "There is nothing to pay with."
-      : `You have ${price(available)}, which is not enough for ${price(amount)}${available >= amount ? " and the fee" : ""}.`,
+    `You have ${price(available)}, which is not enough for ${needed}.`,
     immature > 0 && `${price(immature)} are new rewards, which can be spent after 7 blocks.`,
     waiting > 0 && `${price(waiting)} can be spent after the next block.`,
   ];
@@ -119,10 +122,8 @@ export function replacementOf({ inputs }, least, order, funds, from, mark) {
 
 // Returns an order of one payee with the highest amount that leaves the fee, if only fees are missing: its own, and some that were paid.
 export function lessTheFee(order, funds, from, paidFees) {
-  const { payment } = plan({ ...order, isAll: true }, funds, from, ""), [first, ...texts] = order.outputs;
-  if (!payment || funds.available < first.amount - paidFees) return undefined;
-  const amount = Number(payment.amount);
-  return { ...order, payees: [{ ...order.payees[0], amount }], outputs: [{ ...first, amount }, ...texts] };
+  const { payment } = plan({ ...order, isAll: true }, funds, from, "");
+  return payment && funds.available >= order.outputs[0].amount - paidFees ? withAmount(order, Number(payment.amount)) : undefined;
 }
 
 // Returns the signed transaction as hexadecimal digits, and its txid. All inputs belong to one address, and so have the same signature.

@@ -31,12 +31,17 @@ export async function findInherited(payer, names, height) {
 /** @type {(payer: string, height: number) => Promise<Map<string, number>>} */
 async function listPredecessors(payer, height) {
   const keys = new Map([[payer, height]]);
+
+  // From that height on, a key is replaced by a change of signers. A later record may be a thief's, and would outlast the change.
+  const networks = await getCurrent("network", one => one.signers_from !== undefined);
+  const end = Math.min(...networks.map(one => one.signers_from ?? Infinity));
   for (const [successor, until] of keys) {   // also visits the keys that the loop adds
     for (let first = 1, records; !records || records.length === Batch; first += Batch) {
       records = await readClaims(successor, await Promise.all(Array.from({ length: Batch }, (_, at) => recordName(first + at))), until);
       for (const { txid, block } of records) {
-        const { address } = (await readTransaction(txid)).outputs[1];
-        if (block && !keys.has(address)) keys.set(address, await findMove(address, successor, block.height));
+        if (!block || block.height >= end) continue;
+        const { address, amount } = (await readTransaction(txid)).outputs[1];
+        if (amount === 1 && !keys.has(address)) keys.set(address, await findMove(address, successor, block.height));
       }
     }
   }

@@ -1,13 +1,14 @@
 // Reads from the history what has been refunded of a payment (spec/payments 4, Refunds).
 import { readHistory } from "./history.js";
 import { isRefund } from "./marks.js";
-import { refundedOf, refundFeesOf, refundReference } from "./tally.js";
+import { sumOf } from "./outputs.js";
+import { refundedOf, refundFeesSince, refundReference } from "./tally.js";
 import { price } from "./values.js";
 
 /** @typedef {import("./marks.js").Order} Order */
 
 /**
- * Returns why an order is a refund that is not due, or else what the earlier refunds of its sale have cost. A refund that the history
+ * Returns why an order is a refund that is not due, or else what refunds have cost since its payment. A refund that the history
  * lacks takes this one's id, so that only one is paid.
  * @param {string} payer
  * @param {Order} order
@@ -26,16 +27,21 @@ export async function checkRefund(payer, order, earlier) {
   const refunded = refundedOf(rows, paid.output);
   return order.isAll || refunded + amount > paid.amount || refunded !== (order.refundedBefore ?? refunded)
     ? { fault: `${price(refunded)} of this payment of ${price(paid.amount)} is refunded by now. Go back to see what is left.` }
-    : { fees: refundFeesOf(rows, paid.output) };
+    : { fees: refundFeesSince(rows, paid.output) };
 }
 
 /**
- * Returns the units that the payees of a final payment have sent back, and that are final too.
- * @param {{ payer: string, order: Order, txid: string }} paid
+ * Returns the units that the payees of an order have sent back of some final payments, and that are final too.
+ * @param {string} payer
+ * @param {Order} order
+ * @param {import("./earlier.js").Earlier[]} payments
  */
-export async function sumRefunds({ payer, order, txid }) {
-  const rows = await readHistory(payer, row => row.txid === txid);
-  return rows.filter(row => row.final && row.sent === 0 && order.payees.some(payee => payee.address === row.other))
-    .flatMap(row => row.payments ?? []).filter(({ reference }) => reference?.startsWith(refundReference(`${txid}:`)))
-    .reduce((sum, refund) => sum + refund.amount, 0);
+export async function sumRefunds(payer, order, payments) {
+  const final = payments.filter(one => one.isFinal), unread = new Set(final.map(one => one.txid));
+  if (final.length === 0) return 0n;
+  const rows = await readHistory(payer, row => unread.delete(row.txid) && unread.size === 0);
+  const isForOne = (/** @type {string} */ reference) => final.some(({ txid, output }) =>
+    output ? reference === refundReference(output) : reference.startsWith(refundReference(`${txid}:`)));
+  return sumOf(rows.filter(row => row.final && row.sent === 0 && order.payees.some(payee => payee.address === row.other))
+    .flatMap(row => row.payments ?? []).filter(({ reference = "" }) => isForOne(reference)));
 }

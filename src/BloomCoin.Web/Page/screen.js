@@ -2,7 +2,8 @@
 import { format } from "./addressText.js";
 import { get, getFile, LongestSilence, showTrouble } from "./api.js";
 import { make, replace } from "./dom.js";
-import { priceDigits, short, symbol } from "./values.js";
+import { CountedDigits } from "./standing.js";
+import { number, priceDigits, short, symbol } from "./values.js";
 
 /** @typedef {Node | string | false | undefined} Child */
 
@@ -111,9 +112,6 @@ export function copyButton(label, text) {
   return button;
 }
 
-/** The digits by which a code for the rest of a request names a payment that has arrived. */
-export const CountedDigits = 8;
-
 /**
  * Returns the address of the page that pays a link.
  * @param {string} link
@@ -199,10 +197,12 @@ export function fileLink(label, path, type, download) {
 /**
  * Returns a button that saves the receipt of a final transaction. It appears unless the node says that it has none.
  * @param {string} txid
+ * @param {number} payees How many the transaction has. Whoever gets the receipt reads them all.
  */
-export function receiptButton(txid) {
+export function receiptButton(txid, payees) {
   const path = `transactions/${txid}/receipt?wait=8`;   // this node may be a moment behind the one that has called it final
-  const button = fileLink("Save the receipt", path, "application/json", `receipt-${txid.slice(0, 8)}.json`);
+  const label = `Save the receipt${payees > 1 ? `, which shows all ${number(payees)} payees` : ""}`;
+  const button = fileLink(label, path, "application/json", `receipt-${txid.slice(0, 8)}.json`);
   Object.assign(button, { id: "receipt", className: "button", hidden: true });
   if (document.documentElement.dataset.votes === "true")
     get(path).then(() => button.hidden = false, failure => button.hidden = failure.status === 404);

@@ -51,7 +51,7 @@ export function findKeyFault({ address, publicKey = address }, signers) {
   if (!signers) return publicKey === address ? undefined : "This key does not sign for its address, which still has its first key.";
   if (!signers.keys.includes(publicKey)) {
     return `This key does not sign for its address: the signers were changed in block ${number(signers.height ?? 0)}. `
-      + "So it can neither pay nor cancel. Remove it from this browser, and open the file of a present key.";
+      + "So it can neither pay nor cancel.";
   }
 
   return signers.threshold === 1 ? undefined

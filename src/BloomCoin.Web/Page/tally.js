@@ -1,4 +1,5 @@
 // Works out what has become of a till's request, from the history of its address. Knows nothing of the page.
+import { isRefund } from "./marks.js";
 
 /**
  * @typedef {object} Payment An output that pays a request.
@@ -8,7 +9,7 @@
  * @property {string} [payer] Missing if several addresses paid together.
  * @property {number} [refunded] The units that the till's key has sent back, final or not.
  * @property {number} [refundedFinally] Those of them that are final.
- * @property {number} [refundFees] What all refunds of its sale have cost. A key that has nothing else takes that from the refund.
+ * @property {number} [refundFees] What refunds have cost until its last one. A key that has nothing else takes that from the refund.
  *
  * @typedef {object} Row A transaction of the history, as the API describes it.
  * @property {string} txid
@@ -40,18 +41,29 @@ export const refundReference = output => `Refund ${output.slice(0, 12)}:${output
 export const refundedOf = (rows, output) => rows.filter(row => row.sent > 0).flatMap(row => row.payments ?? [])
   .filter(payment => payment.reference === refundReference(output)).reduce((sum, payment) => sum + payment.amount, 0);
 
+/** @param {Row} row */
+const heightOf = row => row.height ?? Infinity;
+
 /**
- * Returns the fees of the refunds of a sale: of an output, and of the other payments with its reference.
+ * Returns the fees of all refunds that the address has made since it received an output. A key without other coins has paid them from that
+ * output, whichever sale they were for.
+ * @param {Row[]} rows
+ * @param {string} output
+ */
+export function refundFeesSince(rows, output) {
+  const since = rows.find(row => output.startsWith(row.txid))?.height ?? Infinity;
+  return rows.filter(row => row.sent > 0 && heightOf(row) >= since && row.payments?.some(one => isRefund({ payees: [one] })))
+    .reduce((sum, row) => sum + (row.fee ?? 0), 0);
+}
+
+/**
+ * Returns the most that fees can have taken from the refunds of an output.
  * @param {Row[]} rows
  * @param {string} output
  */
 export function refundFeesOf(rows, output) {
-  const received = rows.filter(row => row.sent === 0).flatMap(row => row.payments ?? []);
-  const reference = received.find(one => one.output === output)?.reference;
-  const sale = reference ? received.filter(one => one.reference === reference).map(one => one.output) : [output];
-  const refunds = new Set(sale.map(refundReference));
-  return rows.filter(row => row.sent > 0 && row.payments?.some(one => refunds.has(one.reference ?? "")))
-    .reduce((sum, row) => sum + (row.fee ?? 0), 0);
+  const until = Math.max(...rows.filter(row => refundedOf([row], output) > 0).map(heightOf));
+  return refundFeesSince(rows.filter(row => heightOf(row) <= until), output);
 }
 
 /**

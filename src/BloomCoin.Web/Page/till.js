@@ -1,10 +1,11 @@
 // /till: an amount, then a code, then the result. It takes payments for the wallet's key, or with ?address= for any address without its
 // key.
-import { get } from "./api.js";
+import { get, getCurrent } from "./api.js";
 import { onChange, watchAddress } from "./changes.js";
 import { element, make, replace, urlWith } from "./dom.js";
-import { load, obstacle } from "./keys.js";
+import { followKey, load, obstacle } from "./keys.js";
 import { keySetup } from "./keySetup.js";
+import { isSigner } from "./keyState.js";
 import { refundButton } from "./receiving.js";
 import { createRequest, listRequests, refreshRequests } from "./requests.js";
 import { checkoutUrl, copyButton, fault, largeAmount, party, paymentCode, quoted, sentence, ticket, verdict } from "./screen.js";
@@ -44,7 +45,7 @@ const screen = make("section", { className: "terminal", id: "till" });
 export async function show() {
   document.title = "Till · BloomCoin";
   addEventListener("hashchange", () => location.reload());
-  const reason = await obstacle(), own = reason ? undefined : (await load())?.address;
+  const reason = await obstacle(), key = reason ? undefined : await load(), own = key?.address;
   const requests = await listRequests(), request = requests.find(({ code }) => `#${code}` === location.hash);
   const named = parameter("address");
   if (named === "") throw new Error("The address of this till is empty.");
@@ -63,9 +64,29 @@ export async function show() {
     return;
   }
 
+  // A till whose URL names its address does not depend on the wallet's key.
+  const refusesKey = async () => key !== undefined && !named && address === own && await refuseIfReplaced(key);
+  const begin = (/** @type {TillRequest} */ made) => follow(made, address === own, refusesKey);
+  if (key && !named) followKey();
   watchAddress(address);
-  if (request) follow(request, address === own);
-  else askAmount(address, requests.filter(one => one.address === address).slice(0, MaxEarlier), made => follow(made, address === own));
+  if (request) begin(request);
+  else if (!await refusesKey()) askAmount(address, requests.filter(one => one.address === address).slice(0, MaxEarlier), begin);
+}
+
+/**
+ * Stops the till if its key no longer signs for the address, because a thief may have made that change. Returns whether it has.
+ * @param {import("./keyState.js").Key} key
+ */
+async function refuseIfReplaced(key) {
+  const answers = await getCurrent(`addresses/${key.address}`, one => isSigner(key, one.signers));
+  if (isSigner(key, answers[0].signers)) return false;
+  replace(screen, [
+    verdict("undone", "This key was replaced", sentence("It no longer signs for the till's address. Whoever has the present key gets ",
+      "what customers pay. If that is you, open its file in the wallet.")),
+    make("a", { className: "button primary", href: "wallet" }, "Open the wallet"),
+    make("a", { className: "button", href: `address/${key.address}` }, "See the signers and the payments"),
+  ]);
+  return true;
 }
 
 /**
@@ -128,12 +149,14 @@ function listEarlier(earlier) {
  * Shows a request, and then each change of it. Nothing of an earlier visit is shown before the node has confirmed it.
  * @param {TillRequest} request
  * @param {boolean} canRefund
+ * @param {() => Promise<boolean>} refusesKey
  */
-function follow(request, canRefund) {
+function follow(request, canRefund, refusesKey) {
   let shown = "";
   replace(screen, [make("div", { className: "asked" }, largeAmount(request.amount), sentence("Checking…"))]);
   onChange(async () => {
     await refreshRequests([request]);
+    if (await refusesKey()) return void (shown = "");
     const now = JSON.stringify(request.payments);
     if (now !== shown) replace(screen, await describe(request, canRefund));
     shown = now;

@@ -48,7 +48,7 @@ function stateOf(txid, found) {
     shown.className = `state ${isFinal(block) ? "final" : "open"}`;
     replace(shown, !block ? [Words[known.state]]
       : ["In block ", blockLink(block.height), !block.confirmations ? "." : isFinal(block) ? ", final." : ", not final yet."]);
-    if (block?.height > 0 && isFinal(block)) replace(actions, [receiptButton(txid)]);
+    if (block?.height > 0 && isFinal(block)) replace(actions, [receiptButton(txid, payeesOf(found.transaction).length)]);
   };
   const follow = async () => {
     const told = known.state !== "final" && await lookUp(txid);

@@ -6,14 +6,15 @@ import { watchAddress } from "./changes.js";
 import { Checkout } from "./checkout.js";
 import { element, make, replace } from "./dom.js";
 import { title } from "./facts.js";
-import { forget, load, obstacle } from "./keys.js";
+import { followKey, forget, load, obstacle } from "./keys.js";
 import { keySetup, saveKeyButton } from "./keySetup.js";
+import { otherSigners, warnOfKey } from "./keyState.js";
 import * as oldJournal from "./oldJournal.js";
 import { paying } from "./paying.js";
 import { receiving } from "./receiving.js";
-import { finishRekey, forgetRekey, rekeying } from "./rekey.js";
+import { findBegun, finishRekey, forgetRekey, rekeyed, rekeying } from "./rekey.js";
 import { sentence, verdict } from "./screen.js";
-import { findKeyFault } from "./signers.js";
+import { listKeys } from "./signers.js";
 import { listRemembered, listUndecided, notice } from "./undecided.js";
 
 const showOnly = (...children) => replace(element("page"), children);
@@ -24,6 +25,7 @@ export async function show() {
   document.title = "Wallet · BloomCoin";
   addEventListener("hashchange", () => location.reload());   // a second link must find nothing of the first
   const reason = await obstacle(), key = reason ? undefined : await load();
+  if (key) followKey();
   if (key && await finishRekey(key).catch(() => false)) return location.reload();
   await showWanted(location.hash.slice(1), key, reason);
   if (key) watchAddress(key.address);   // only now, so that its first event brings what has changed while the page loaded
@@ -62,8 +64,26 @@ async function showLink(link, key, reason) {
 async function showKey(key) {
   const powerless = make("p", { className: "state open" });
   const banner = make("section", { id: "powerless", className: "undecided" }, powerless);
-  const showSigners = ({ signers }) => banner.hidden = !(powerless.textContent = findKeyFault(key, signers) ?? "");
-  const [[balance, history, held], undecided] = await Promise.all([holdingsOf(key.address, true, showSigners), listUndecided(key.address)]);
+  const news = make("div", { id: "news" }), others = make("div", { id: "others" });
+  const removal = make("button", { type: "button", id: "remove", className: "danger", onclick: () => remove(key) });
+  let signers;
+  const showSigners = (held = { signers }) => {
+    signers = held.signers;
+    const begun = findBegun(key), keys = otherSigners(key, signers);
+    banner.hidden = !(powerless.textContent = warnOfKey(key, signers, begun?.publicKey) ?? "");
+    removal.textContent = begun ? "Remove both keys from this browser" : "Remove from this browser";
+    replace(news, [rekeyed(key, signers)]);
+    replace(others, banner.hidden && keys.length > 0
+      ? [make("p", { className: "note" }, "Each of these other keys can also spend your coins:"), listKeys({ keys }, true)] : []);
+  };
+  const follow = held => {
+    showSigners(held);
+
+    // The next change of the address, or the next visit, repeats a look-up that fails.
+    if (findBegun(key)) finishRekey(key).then(isMade => isMade ? location.reload() : showSigners(), () => undefined);
+  };
+  const [[balance, history, held], undecided] = await Promise.all([holdingsOf(key.address, true, follow), listUndecided(key.address)]);
+  addEventListener("storage", () => showSigners());
   const checkout = new Checkout(key, () => window.history.back());
   addEventListener("popstate", () => {
     checkout.close();
@@ -80,24 +100,27 @@ async function showKey(key) {
   };
   const ask = make("a", { className: "button primary", href: "till" }, "Ask for a payment");
   const parts = [
-    title("Wallet"), banner, ...undecided.map(one => notice(one)),
+    title("Wallet"), banner, news, ...undecided.map(one => notice(one)),
     make("div", { className: "columns" }, make("div", { className: "stack" }, balance, make("section", null, receiving(key.address, ask))),
       paying(checkOut)),
-    history, keeping(key, held),
+    history, keeping(key, others, removal, rekeying(key, held, showSigners)),
   ];
   showOnly(...parts);
 }
 
-function keeping(key, held) {
+function keeping(key, others, removal, replacement) {
   const how = key.unlock ? "encrypted with your password" : "and is not encrypted";
   return make("section", null, make("h2", null, "Your key"),
-    make("p", { className: "note" }, `The key is stored in this browser, ${how}. Keep a copy of its file on another device.`),
-    make("div", { className: "actions" }, saveKeyButton(key),
-      make("button", { type: "button", id: "remove", className: "danger", onclick: () => {
-        if (!confirm("Remove the key from this browser? Without a saved file, its coins are lost.")) return;
-        forget(key);
-        forgetRekey(key);
-        location.reload();
-      } }, "Remove from this browser")),
-    rekeying(key, held));
+    make("p", { className: "note" }, `The key is stored in this browser, ${how}. Keep a copy of its file on another device.`), others,
+    make("div", { className: "actions" }, saveKeyButton(key), removal), replacement);
+}
+
+function remove(key) {
+  const question = findBegun(key)
+    ? "Remove the old key and the new one from this browser? Without the saved files of both, the coins may be lost."
+    : "Remove the key from this browser? Without a saved file, its coins are lost.";
+  if (!confirm(question)) return;
+  forget(key);
+  forgetRekey(key);
+  location.reload();
 }

@@ -14,8 +14,11 @@ import { payeesOf, readTransaction } from "./outputs.js";
  *
  * @typedef {object} Whole An order, together with the orders that pay its rest.
  * @property {string} id
- * @property {string} lastId The id of the last of these orders.
- * @property {Stage} stage That of the last one.
+ * @property {Stage} stage Pending or open if one of these orders is, and otherwise that of the last one that has not closed the name.
+ * @property {string[]} openIds The ids of those that are pending or open.
+ * @property {string[]} endedIds The ids of the others.
+ * @property {string} nextId The first of their ids that has no claim.
+ * @property {boolean} isClosed Whether one of these orders was cancelled before it had paid anybody. No further rest is paid then.
  * @property {boolean} [isBehind] Whether the node that knows no further claim says that it is not current.
  * @property {Claim[]} claims
  * @property {Payment[]} payments
@@ -34,16 +37,30 @@ export async function readWhole(payer, id, table) {
   const rows = table?.payees.map(() => undefined) ?? [];
 
   /** @type {Whole} */
-  const whole = { id, lastId: id, stage: "unused", claims: [], payments: [], rows, strangers: [] };
-  for (let count = 0, order = table; ; count++) {
-    const stepId = restId(id, count), { stage, claims, isBehind } = await readParts(payer, stepId, whole.claims);
-    if (stage === "unused") return { ...whole, isBehind, due: order && { id: stepId, order, paidParts: 0 } };
-    const found = claims.filter(claim => claim !== undefined);
-    Object.assign(whole, { lastId: stepId, stage, claims: [...whole.claims, ...found] });
+  const whole =
+    { id, stage: "unused", openIds: [], endedIds: [], nextId: id, isClosed: false, claims: [], payments: [], rows, strangers: [] };
+  let order = table;
+
+  // Reads on after a rest that has closed the name, because wallets have paid later ones.
+  for (let count = 0; ; whole.nextId = restId(id, ++count)) {
+    const { nextId } = whole, { stage, claims, isBehind } = await readParts(payer, nextId, whole.claims);
+    if (stage === "unused") {
+      const mayBegin = whole.openIds.length === 0 && !whole.isClosed;
+      return { ...whole, isBehind, due: mayBegin ? order && { id: nextId, order, paidParts: 0 } : whole.due };
+    }
+
+    const found = claims.filter(claim => claim !== undefined), closes = found[0].digest === Cancelled && stage !== "pending";
+    whole.claims.push(...found);
     for (const claim of found) await addPayments(whole, claim, table);
-    if (stage === "open" && order && await digestOf(order) === found[0].digest)
-      return { ...whole, due: { id: stepId, order, paidParts: claims.indexOf(undefined) } };
-    if (stage === "open" || stage === "pending") return whole;
+    const isOpen = stage === "open" || stage === "pending", areOthersEnded = whole.openIds.length === 0;
+    (isOpen ? whole.openIds : whole.endedIds).push(nextId);
+    whole.isClosed ||= closes;
+    if (closes && count > 0) continue;
+    if (stage === "pending" || areOthersEnded) whole.stage = stage;
+
+    // A begun order is continued only if no other one can have paid, or can still pay, the same rows.
+    whole.due = stage === "open" && areOthersEnded && order && await digestOf(order) === found[0].digest
+      ? { id: nextId, order, paidParts: claims.indexOf(undefined) } : undefined;
     order = table && whole.strangers.length === 0 && whole.rows.includes(undefined) ? restOf(table, at => !whole.rows[at]) : undefined;
   }
 }

@@ -21,81 +21,50 @@ public sealed class EarlierPaymentTests(ShopNode shop) : IDisposable
         _payee.Dispose();
     }
 
-    [Theory, InlineData(5, 5), InlineData(12, 0)]
-    public async Task A_request_that_was_paid_with_other_amounts_says_so_in_any_browser(ulong first, ulong second)
+    [Fact]
+    public async Task An_open_request_follows_what_is_paid_and_refunded_and_offers_only_the_rest()
     {
-        await shop.Pay(new Payee(_payer.Address, 30 * Coin));
-        foreach (var coins in ((ulong[])[first, second]).Where(coins => coins > 0))
-            await shop.Api.AwaitFinal(await shop.Api.Pay(_payer, new Payee(_payee.Address, coins * Coin, "INV-1")));
+        await shop.Pay(new Payee(_payer.Address, 30 * Coin), new Payee(_payee.Address, Coin));
         await using var phone = await shop.OpenPhone(_payer, Link(10, "INV-1"));
-        await phone.Says("You paid before");
-        await Expect(phone.Page.Locator(".verdict .sum")).ToHaveTextAsync($"{first + second} SHOP");
-        await phone.SaveBothSchemes($"checkout-earlier-{first}");
-        await phone.Page.Locator("#again").ClickAsync();
-        await Expect(phone.Page.Locator("#confirm")).ToHaveTextAsync("Pay 10 SHOP more");
+        await phone.Page.Locator("#confirm:enabled").WaitForAsync();
+        await shop.Api.Pay(_payer, new Payee(_payee.Address, 4 * Coin, "INV-1"));
+        await phone.Says("Partly paid");
+        await phone.Shows(".verdict", "4 SHOP of 10 SHOP is paid");
+        await Expect(phone.Page.Locator("#confirm")).ToHaveCountAsync(0);
+        await phone.SaveBothSchemes("checkout-partly");
+        await phone.AssertAccessible();
 
-        await phone.Visit(Link(10, "INV-2"));
-        await Expect(phone.Page.Locator("#confirm")).ToHaveTextAsync("Pay 10 SHOP");
-        await Expect(phone.Page.Locator("#earlier")).ToBeHiddenAsync();
+        await using var laptop = await shop.OpenPhone(_payer, Link(10, "INV-1"));
+        await laptop.Page.Locator("#rest").ClickAsync();
+        await Expect(laptop.Page.Locator("#confirm")).ToHaveTextAsync("Pay 6 SHOP more");
+        await laptop.Confirm();
+        await phone.Says("You paid before");
+        await Expect(phone.Page.Locator(".verdict .sum")).ToHaveTextAsync("10 SHOP");
+
+        var history = await shop.Api.Get($"addresses/{_payee.Address}/history", ApiJson.Default.HistoryPage);
+        var sales = history.Transactions.SelectMany(row => row.Payments!).Where(payment => payment.Reference is not null);
+        await shop.Api.Pay(_payee,
+            [.. sales.Select(sale => new Payee(_payer.Address, sale.Amount, $"Refund {sale.Output[..12]}{sale.Output[64..]}"))]);
+        await phone.Says("Refunded");
+        await phone.SaveBothSchemes("checkout-refunded");
     }
 
-    [Theory, InlineData(5), InlineData(6)]
-    public async Task The_pasted_link_for_the_rest_of_a_request_pays_the_rest(ulong first)
+    [Fact]
+    public async Task The_pasted_link_for_the_rest_of_a_request_pays_the_rest()
     {
         await shop.Pay(new Payee(_payer.Address, 30 * Coin));
         await using var till = await shop.OpenPhone(_payee, "/till");
-        await using var phone = await shop.OpenPhone(_payer, $"/wallet#{await till.Charge("10", "") with { Amount = first * Coin }}");
+        await using var phone = await shop.OpenPhone(_payer, $"/wallet#{await till.Charge("10", "") with { Amount = 5 * Coin }}");
         await phone.Confirm();
         await till.Says("Too little");
         await phone.Visit("/wallet");
         await phone.Page.Locator("#to").FillAsync((await till.Page.Locator("#link").GetAttributeAsync("href"))!);
-        await Expect(phone.Page.Locator("#amount")).ToHaveValueAsync($"{10 - first}");
+        await Expect(phone.Page.Locator("#amount")).ToHaveValueAsync("5");
         await phone.Page.Keyboard.PressAsync("Enter");
-        await Expect(phone.Page.Locator("#confirm")).ToHaveTextAsync($"Pay {10 - first} SHOP more");
+        await Expect(phone.Page.Locator("#confirm")).ToHaveTextAsync("Pay 5 SHOP more");
         await phone.SaveBothSchemes("checkout-more");
         await phone.Confirm();
         await till.Says("Paid");
-    }
-
-    [Fact]
-    public async Task A_payment_that_arrives_while_the_payer_is_asked_takes_the_button_away()
-    {
-        await shop.Pay(new Payee(_payer.Address, 30 * Coin));
-        await using var phone = await shop.OpenPhone(_payer, Link(10, "INV-1"));
-        await phone.Page.Locator("#confirm:enabled").WaitForAsync();
-        await shop.Api.Pay(_payer, new Payee(_payee.Address, 4 * Coin, "INV-1"));
-        await phone.Says("You paid before");
-        await Expect(phone.Page.Locator("#confirm")).ToHaveCountAsync(0);
-    }
-
-    [Fact]
-    public async Task A_predecessor_counts_up_to_the_move_of_its_coins_and_only_with_what_its_outputs_pay()
-    {
-        using var old = PrivateKey.Generate();
-        await shop.Pay(new Payee(old.Address, 30 * Coin), new Payee(_payer.Address, 30 * Coin));
-        await using Browser before = await shop.OpenPhone(old, "/wallet"), phone = await shop.OpenPhone(_payer, "/wallet");
-        var (wage, own) = (new Payee(_payee.Address, Coin), new Payee(old.Address, 1));
-        await shop.Api.AwaitFinal(await before.PayWithMark("faked", own, named: wage));
-        for (var number = 1; number <= 21; number++)
-        {
-            using var other = PrivateKey.Generate();
-            var record = new Payee(number == 21 ? old.Address : other.Address, 1);
-            var txid = await phone.PayWithMark($"bloom: predecessor {number}", record);
-            if (number % 7 == 0) await shop.Api.AwaitFinal(txid);
-        }
-
-        await shop.Api.AwaitFinal(await before.PayWithMark("paid", wage));
-        await shop.Api.AwaitFinal(await shop.Api.Pay(old, new Payee(_payer.Address, 20 * Coin)));
-        await shop.Api.AwaitFinal(await before.PayWithMark("late", own, named: wage));
-
-        var table = $"{_payee.Address}\t1";
-        await phone.EnterTable("paid", table);
-        await phone.Says("You paid before");
-        await phone.EnterTable("faked", table);
-        await phone.Says("Not paid");
-        await phone.EnterTable("late", table);
-        await phone.Confirm();
-        Assert.Equal(2, await shop.BalanceOf(_payee.Address));
     }
 
     [Fact]

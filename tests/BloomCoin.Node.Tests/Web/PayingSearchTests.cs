@@ -12,13 +12,6 @@ public sealed class PayingSearchTests(ITestOutputHelper output)
     [Theory, InlineData("chaos"), InlineData("repeats"), InlineData("frozen"), InlineData("tables"), Trait("Part", "Shipping")]
     public Task A_longer_search_finds_no_fault_either(string name) => Search(name, firstSeed: 101, runs: 300);
 
-    private async Task Search(string name, int firstSeed, int runs)
-    {
-        var script = RepositoryFile.Path("tests", "BloomCoin.Node.Tests", "Web", "payingSearch.mjs");
-        var folder = Path.GetDirectoryName(RepositoryFile.Path("src", "BloomCoin.Web", "Page", "order.js"))!;
-        await using var search = ChildProcess.StartCommand("search", ["node", script, folder, name, $"{firstSeed}", $"{runs}"]);
-        var (code, lines) = await search.ExitAndLines();
-        output.WriteLine(lines);
-        Assert.True(code == 0, lines);
-    }
+    private Task Search(string name, int firstSeed, int runs) =>
+        PageScripts.Run(output, "payingSearch.mjs", name, $"{firstSeed}", $"{runs}");
 }

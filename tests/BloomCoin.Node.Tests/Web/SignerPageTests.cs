@@ -29,9 +29,21 @@ public sealed class SignerPageTests(ShopNode shop) : IDisposable
     {
         await shop.Pay(new Payee(_payer.Address, 30 * Coin));
         await using Browser phone = await shop.OpenPhone(_payer, "/wallet"), thief = await shop.OpenPhone(_payer, "/wallet");
-        var file = await Prepare(phone);
+        await using var till = await shop.OpenPhone(_payer, "/till");
+        await till.Charge("1", "");
+        var (tab, file) = (await phone.OpenTab(), await Prepare(phone));
+
+        // The thief adds a key after the page has read the signers.
+        await SetSigners(thief, 1, [_payer, _payee]);
         await phone.Page.Locator("#rekey-now").ClickAsync();
-        await phone.Page.Locator("#rekey").WaitForAsync();
+        await phone.Shows("#rekeying .keys", AddressText.Format(_payee.Address));
+        await phone.SaveBothSchemes("wallet-rekey-others");
+        await phone.Page.Locator("#rekey-now").ClickAsync();
+        await phone.Shows("#rekeyed", "Only the new key signs for this address");
+        await phone.SaveBothSchemes("wallet-rekeyed");
+        await Expect(tab.Locator("#rekeyed b")).ToHaveTextAsync((await phone.Page.Locator("#save").GetAttributeAsync("download"))!);
+        await till.Says("This key was replaced");
+        await till.SaveBothSchemes("till-replaced");
         Assert.Equal(file, await phone.Page.EvaluateAsync<string>("localStorage['bloomcoin.key']"));
         await Expect(phone.Page.Locator("#address")).ToHaveTextAsync(AddressText.Format(_payer.Address));
         await phone.Order(_payee.Address, "2");
@@ -46,10 +58,10 @@ public sealed class SignerPageTests(ShopNode shop) : IDisposable
         var key = file.Split('\n').Single(line => line.StartsWith("key ", StringComparison.Ordinal))[4..];
         await thief.Visit($"/address/{_payer.Address}");
         await thief.Shows("#signers", AddressText.Format(Hash256.Parse(key)));
-        await thief.Shows(".history .purpose", "new signers: one key");
+        await thief.Shows(".history tbody tr:nth-child(2) .purpose", "new signers: one key");
         await thief.SaveBothSchemes("address-signers");
         await thief.AssertAccessible();
-        await thief.Page.Locator(".history tr:has(.purpose) a[href^=tx]").ClickAsync();
+        await thief.Page.Locator(".history tr:has(.purpose) a[href^=tx]").First.ClickAsync();
         await thief.Shows("#page h1", "Record of signers");
         await thief.Shows(".record", AddressText.Format(Hash256.Parse(key)));
         await Expect(thief.Page.Locator($".flow bdi, .flow a[href^=address]:not([href='address/{_payer.Address}'])")).ToHaveCountAsync(0);
@@ -59,13 +71,19 @@ public sealed class SignerPageTests(ShopNode shop) : IDisposable
     [Fact]
     public async Task A_page_that_is_closed_during_the_change_takes_the_new_key_at_its_next_visit()
     {
-        await shop.Pay(new Payee(_payer.Address, 30 * Coin));
         await using var phone = await shop.OpenPhone(_payer, "/wallet");
+        await phone.Page.RouteAsync(WalletSteps.LookUps, route => WalletSteps.Change(route, funds => funds["fee_rate"] = 1));
+        await phone.Page.Locator("#rekey").ClickAsync();
+        await phone.Shows("#rekeying .fault", "You have 0 SHOP, which is not enough for the fee");
+        await phone.Page.UnrouteAllAsync();
+        await shop.Pay(new Payee(_payer.Address, 30 * Coin));
         var file = await Prepare(phone);
         await phone.Page.RouteAsync(WalletSteps.Submissions, route => route.AbortAsync());
         var lost = await phone.Page.RunAndWaitForRequestAsync(() => phone.Page.Locator("#rekey-now").ClickAsync(), WalletSteps.Submissions);
         await phone.Visit("/wallet");
         await phone.Shows("#rekeying", "You have begun to replace this key");
+        await phone.Shows("#remove", "Remove both keys");
+        await phone.SaveBothSchemes("wallet-rekey-begun");
         await phone.Leave();
         await phone.Page.UnrouteAllAsync();
         using var late = new StringContent(lost.PostData!, null, "application/json");
@@ -86,15 +104,7 @@ public sealed class SignerPageTests(ShopNode shop) : IDisposable
         using PrivateKey second = PrivateKey.Generate(), third = PrivateKey.Generate();
         PrivateKey[] keys = [.. ((PrivateKey[])[_payee, second, third]).OrderBy(key => $"{key.Address}", StringComparer.Ordinal)];
         await using var first = await shop.OpenPhone(_payer, "/wallet");
-        await first.Page.EvaluateAsync("""
-            async ([threshold, ...keys]) => {
-              const [{ load }, { send }, { writeRecord }] =
-                await Promise.all(["/keys.js", "/order.js", "/signers.js"].map(one => import(one)));
-              const signer = await load(), payees = [{ address: signer.address, amount: 1 }];
-              const order = { payees, outputs: [...payees, ...writeRecord({ threshold: Number(threshold), keys })] };
-              await send({ id: "board", payer: signer.address, order, amount: 1n }, { signer });
-            }
-            """, (string[])[$"{threshold}", .. keys.Select(key => $"{key.Address}")]);
+        await SetSigners(first, threshold, keys);
 
         using var last = keys[^1].For(_payer.Address);
         await using var phone = await shop.OpenPhone(last, $"/wallet#{new PaymentRequest(shop.Treasury) { Amount = Coin }}");
@@ -102,6 +112,16 @@ public sealed class SignerPageTests(ShopNode shop) : IDisposable
         else await phone.Shows(".fault:visible", "2 of 3 keys, and this page has one. Write the order into a file with bloom pay");
         Assert.Equal(threshold == 1 ? 29 : 30, await shop.BalanceOf(_payer.Address));
     }
+
+    private static async Task SetSigners(Browser browser, int threshold, PrivateKey[] keys) => await browser.Page.EvaluateAsync("""
+        async ([threshold, ...keys]) => {
+          const [{ load }, { send }, { writeRecord }] =
+            await Promise.all(["/keys.js", "/order.js", "/signers.js"].map(one => import(one)));
+          const signer = await load(), payees = [{ address: signer.address, amount: 1 }];
+          const order = { payees, outputs: [...payees, ...writeRecord({ threshold: Number(threshold), keys })] };
+          await send({ id: "board", payer: signer.address, order, amount: 1n }, { signer });
+        }
+        """, (string[])[$"{threshold}", .. keys.Select(key => $"{key.Address}")]);
 
     /// <summary>Goes up to the button that replaces the key, and returns the text of the new key's file.</summary>
     private static async Task<string> Prepare(Browser phone)

@@ -68,7 +68,7 @@ public sealed class StaleScreenTests(ShopNode shop) : IDisposable
     }
 
     [Fact]
-    public async Task A_tab_neither_replaces_nor_removes_the_key_of_another_tab()
+    public async Task A_tab_does_not_replace_the_key_of_another_tab_and_follows_its_removal()
     {
         await using var phone = await shop.OpenPhone(null, "/wallet");
         var tab = await phone.OpenTab();
@@ -83,9 +83,7 @@ public sealed class StaleScreenTests(ShopNode shop) : IDisposable
 
         phone.Page.Context.Dialog += (_, dialog) => _ = dialog.AcceptAsync();
         await phone.Page.Locator("#remove").ClickAsync();
-        await phone.MakeKey();
-        await tab.Locator("#remove").ClickAsync();
-        await Assertions.Expect(tab.Locator("#address")).ToHaveTextAsync((await phone.Page.Locator("#address").TextContentAsync())!);
+        await tab.Locator("#make").WaitForAsync();
     }
 
     [Fact]

@@ -58,20 +58,26 @@ public sealed class TableOrderTests(ShopNode shop) : IDisposable
         await Expect(phone.Page.Locator(".row-state")).ToContainTextAsync(["You paid 1 SHOP", "You paid 2 SHOP"]);
         await Expect(phone.Page.Locator("#confirm")).ToHaveTextAsync("Pay 6 SHOP more");
         await phone.SaveBothSchemes("table-earlier");
-
-        await phone.EnterTable("January", Table([rows[0], rows[1].Replace("\t2\t", "\t2.5\t", StringComparison.Ordinal)]));
-        await phone.Says("Partly paid");
-        await Expect(phone.Page.Locator(".row-state")).ToHaveTextAsync(["paid", "gets 2 SHOP instead", "paid"]);
-        await Expect(phone.Page.Locator("#rest, #confirm")).ToHaveCountAsync(0);
-        await phone.SaveBothSchemes("table-corrected");
-        await phone.AssertAccessible();
+        await shop.Api.Pay(_payer, new Payee(_payee.Address, 4 * Coin));
+        await phone.Says("Check the table again");
+        await phone.Page.Locator("#again").ClickAsync();
+        await phone.Shows("#confirm", "Pay 6 SHOP more");
 
         await phone.EnterTable("January", Table(rows));
         await phone.Page.Locator("#rest").ClickAsync();
         await phone.Shows(".ticket", "January#rest1");
         await phone.Confirm();
-        Assert.Equal((1, 2, 3),
+        Assert.Equal((5, 2, 3),
             (await shop.BalanceOf(_payee.Address), await shop.BalanceOf(ben.Address), await shop.BalanceOf(cem.Address)));
+
+        await phone.EnterTable("January", Table([rows[0], rows[1].Replace("\t2\t", "\t2.5\t", StringComparison.Ordinal), rows[2]]));
+        await phone.Says("Paid with other amounts");
+        await phone.Shows(".row-state.warning", "has got 2 SHOP under this name: 0.50 SHOP less than the table asks");
+        await Expect(phone.Page.Locator("#rest, #confirm")).ToHaveCountAsync(0);
+        await phone.SaveBothSchemes("table-corrected");
+        await phone.AssertAccessible();
+        await phone.Page.Locator("#close").ClickAsync();
+        await phone.Shows(".verdict", "This name is closed");
 
         static string Table(string[] rows) => string.Join('\n', ["name\taddress\tamount\treference", .. rows]);
     }
@@ -111,6 +117,8 @@ public sealed class TableOrderTests(ShopNode shop) : IDisposable
         await stranger.Says("Paid");
         await stranger.Shows(".ticket", "25 SHOP to 250 payees");
         await Expect(stranger.Page.Locator("#claims a")).ToHaveCountAsync(4);
+        await stranger.Page.SetViewportSizeAsync(1200, 900);
+        await Expect(stranger.Page.Locator(".payees li").Nth(7)).ToBeInViewportAsync();
         await stranger.SaveBothSchemes("search-order");
         await stranger.AssertAccessible();
     }

@@ -86,22 +86,6 @@ public sealed class TillTests(ShopNode shop) : IDisposable
         await phone.Says("You paid before");
     }
 
-    [Fact]
-    public async Task A_new_shop_takes_the_fee_from_its_first_refund()
-    {
-        await using var till = await shop.OpenPhone(_owner, "/till");
-        await till.Page.RouteAsync("**/available*", route => WalletSteps.Change(route, funds => funds["fee_rate"] = 1));
-        await shop.Pay(Part(await till.Charge("10", ""), 10));
-        await till.Page.Locator("a.refund").ClickAsync();
-        await till.Page.Locator("#less").ClickAsync();
-        await till.Shows("#confirm", "Refund 9.99999");
-        await till.Confirm("You refunded");
-        await till.Page.Locator("#done").ClickAsync();
-        await till.Says("Refunded");
-        await till.Shows(".verdict .sum", "9.99999");
-        await till.Page.UnrouteAllAsync(new() { Behavior = UnrouteBehavior.IgnoreErrors });
-    }
-
     [Theory, InlineData(4, 6, "Partly refunded"), InlineData(12, 0, "Paid")]
     public async Task A_new_shop_refunds_a_whole_sale_in_two_steps(ulong first, ulong second, string between)
     {

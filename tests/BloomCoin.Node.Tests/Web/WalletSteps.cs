@@ -79,24 +79,20 @@ internal static class WalletSteps
         await route.FulfillAsync(new() { Body = answer.ToJsonString() });
     }
 
-    /// <summary>Pays under any id and digest with the page's key, as another wallet could. Returns the txid.</summary>
-    /// <param name="browser">A browser with a key.</param>
-    /// <param name="id">The id.</param>
-    /// <param name="paid">Whom the outputs pay.</param>
-    /// <param name="named">Whom the digest names, if that is somebody else.</param>
-    public static Task<string> PayWithMark(this Browser browser, string id, Payee paid, Payee? named = null)
+    /// <summary>Pays under any id with the page's key, as another wallet could. Returns the txid.</summary>
+    public static Task<string> PayWithMark(this Browser browser, string id, Payee paid)
     {
         return browser.Page.EvaluateAsync<string>("""
             async json => {
-              const { id, paid, named } = JSON.parse(json), key = await (await import("/keys.js")).load();
+              const { id, paid } = JSON.parse(json), key = await (await import("/keys.js")).load();
               const [{ get, post }, { digestOf, nameOf }, { quote, sign }] =
                 await Promise.all(["/api.js", "/marks.js", "/payment.js"].map(path => import(path)));
-              const funds = await get(`addresses/${key.address}/available`), mark = await nameOf(id) + await digestOf(named);
+              const funds = await get(`addresses/${key.address}/available`), mark = await nameOf(id) + await digestOf(paid);
               const { hex, txid } = await sign(quote(paid, funds, key.address, mark).payment, key);
               await post("transactions", { hex });
               return txid;
             }
-            """, JsonSerializer.Serialize(new { id, paid = OrderOf(paid), named = OrderOf(named ?? paid) }));
+            """, JsonSerializer.Serialize(new { id, paid = OrderOf(paid) }));
 
         static object OrderOf(Payee payee) => new
         {

@@ -1,30 +1,16 @@
 // @ts-nocheck
 // Runs the modules of the wallet page in browsers whose network, nodes and time are simulated.
-// node payingSearch.mjs FOLDER CASE FIRST_SEED RUNS prints each fault, and then the figures.
+// node payingSearch.mjs CASE FIRST_SEED RUNS prints each fault, and then the figures.
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
-import { readFileSync } from "node:fs";
 import process from "node:process";
 import { setImmediate } from "node:timers/promises";
+import { load, seeded } from "./pageModules.mjs";
 
-const [folder, name, firstSeed, runs] = process.argv.slice(2);
+const [name, firstSeed, runs] = process.argv.slice(2);
 const Genesis = "9".repeat(64), Me = "a".repeat(64), Coin = 1_000_000, Minute = 60_000;
 const sha256 = bytes => createHash("sha256").update(bytes).digest();
 const hashOf = text => sha256(String(text)).toString("hex");
-
-/** Each module becomes a function of the tab's globals, so that every tab has modules of its own. */
-const compiled = new Map();
-function load(file, globals, loaded) {
-  if (!compiled.has(file)) {
-    const text = readFileSync(`${folder}/${file}`, "utf8");
-    const names = [...text.matchAll(/^export (?:(?:const|class|function|async function) (\w+)|const \{([\w, ]+)\})/gm)];
-    const body = text.replace(/^export /gm, "")
-      .replace(/^import (?:\* as )?(.+) from "\.\/(.+)";/gm, (_, what, from) => `const ${what} = $load("${from}");`);
-    compiled.set(file, new Function("$load", ...Object.keys(globals), `${body}\nreturn { ${names.map(one => one[1] ?? one[2])} };`));
-  }
-
-  return loaded[file] ??= compiled.get(file)(other => load(other, globals, loaded), ...Object.values(globals));
-}
 
 function parse(hex) {
   const bytes = Buffer.from(hex, "hex"), end = 8 + 100 * bytes.readUInt32LE(4), inputs = [], outputs = [];
@@ -146,15 +132,8 @@ class World {
   rate = 1;
 
   constructor(seed) {
-    this.seed = sha256(String(seed)).readUInt32LE();
+    this.random = seeded(seed);
   }
-
-  random = () => {
-    let t = this.seed = (this.seed + 0x6D2B79F5) | 0;
-    t = Math.imul(t ^ (t >>> 15), t | 1);
-    t ^= t + Math.imul(t ^ (t >>> 7), t | 61);
-    return ((t ^ (t >>> 14)) >>> 0) / 2 ** 32;
-  };
 
   below = count => Math.floor(count * this.random());
   pick = items => items[this.below(items.length)];
@@ -346,18 +325,24 @@ class Tab {
     order.tabs.delete(this);
   }
 
-  /** Does what the page offers for a table, until it calls all rows paid. Now and then it cancels instead. */
+  /** Does what the page offers or advises for a table, until it calls all rows paid. Now and then it cancels instead. */
   async complete(order, table) {
     const { world } = this, signer = { address: Me, sign: async () => new Uint8Array(64) };
     order.tabs.add(this);
-    for (let cancellations = 2; ; await world.sleep(world.below(1000))) {
-      const whole = await this.readWhole(Me, order.id, table).catch(() => undefined);
+    for (let name = order.id, cancellations = 2; ; await world.sleep(world.below(1000))) {
+      const whole = await this.readWhole(Me, name, table).catch(() => undefined);
       if (whole?.rows.every(row => row?.isFinal)) break;
+      if (whole?.isClosed && whole.openIds.length === 0) {
+        const unpaid = table.payees.filter((_, at) => !whole.rows[at]);
+        [name, table] = [`${name}, again`, { payees: unpaid, outputs: unpaid }];
+        continue;
+      }
+
       const wanted = whole?.due && { ...whole.due, payer: Me, amount: 0n };
       const cancel = id => this.send({ id, payer: Me, order: table, amount: 0n }, { signer, cancels: true }).catch(() => undefined);
       if (wanted && cancellations-- > 0) world.after(world.below(3000), () => cancel(wanted.id));
       if (wanted) await this.send(wanted, { signer }).catch(() => undefined);
-      else if (whole?.stage === "open") await cancel(whole.lastId);
+      else if (whole?.stage === "open") await cancel(whole.openIds[0]);
     }
 
     order.said.add("paid");

@@ -1,0 +1,320 @@
+// @ts-nocheck
+// Tests what the wallet's pages decide, without a browser: node pageRules.mjs. BLOOM_TEST_SEED gives the properties other inputs.
+import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
+import process from "node:process";
+import { test } from "node:test";
+import { load, seeded } from "./pageModules.mjs";
+
+const Coin = 1e8, Time = "2027-01-05T12:00:00Z";
+const hashOf = text => createHash("sha256").update(String(text)).digest("hex");
+const [Me, Shop, Anna, Ben, Cem, Old, Next, Thief] = Array.from({ length: 8 }, (_, at) => hashOf(`key ${at}`));
+const globals = { document: { documentElement: { dataset: { symbol: "SHOP" } } }, setInterval() {} };
+
+/** A node that answers from its transactions, and the modules of a page that asks it. */
+class Scene {
+  transactions = [];
+  network = { changes: [] };
+
+  constructor() {
+    const get = async path => this.#answer(new URL(path, "http://node/"));
+    const loaded = { "api.js": { Reads: 1, get, getCurrent: async path => [await get(path)] } };
+    const files = ["claims", "earlier", "keyState", "marks", "orderState", "payment", "refunds", "standing", "tally", "wholeOrder"];
+    this.page = Object.assign({}, ...files.map(file => load(`${file}.js`, globals, loaded)));
+  }
+
+  /** Adds a transaction in a block of its own, and returns its first payment's output. */
+  pay(from, payees, { mark, isFinal = true, fee = 0 } = {}) {
+    const height = this.transactions.length + 1, txid = hashOf(`transaction ${height}`);
+    const outputs = [{ address: mark ?? hashOf(txid), amount: 0 }, ...payees.map(one => ({ ...one, change: one.address === from }))];
+    this.transactions.push({ txid, from, outputs, fee, inputs: [{}], block: { height, time: Time, confirmations: { final: isFinal } } });
+    return `${txid}:1`;
+  }
+
+  refund(output, amount, more, from = Shop, to = Me) {
+    this.pay(from, [{ address: to, amount, reference: this.page.refundReference(output) }], more);
+  }
+
+  async order(id, payees, { part = 0, from = Me, ...more } = {}) {
+    const order = tableOf(payees), mark = await this.page.nameOf(id, part) + await this.page.digestOf(order);
+    this.pay(from, this.page.partsOf(order)[part].payees, { mark, ...more });
+  }
+
+  async cancel(id, part = 0, more) {
+    this.pay(Me, [{ address: Me, amount: 1 }], { mark: await this.page.nameOf(id, part) + this.page.Cancelled, ...more });
+  }
+
+  historyOf = address => this.transactions.filter(one => one.from === address || one.outputs.some(output => output.address === address))
+    .map(({ txid, from, outputs, fee, block }) => ({
+      txid, height: block.height, time: block.time, final: block.confirmations.final, sent: Number(from === address), other: from, fee,
+      payments: outputs.flatMap(({ address: to, amount, reference }, at) =>
+        amount > 0 && (to === address) !== (from === address) ? [{ output: `${txid}:${at}`, to, amount, reference }] : []),
+    })).reverse();
+
+  #answer({ pathname, searchParams }) {
+    const [, kind, name, part] = pathname.split("/"), height = this.transactions.length;
+    if (kind === "network") return this.network;
+    if (kind === "transactions") return { transaction: this.transactions.find(one => one.txid === name) };
+    if (part === "available") {
+      const claims = this.transactions.filter(one => one.from === name)
+        .map(({ txid, block, outputs: [{ address }] }) => ({ txid, block, name: address.slice(0, 32), digest: address.slice(32) }));
+      return { height, claims: claims.filter(claim => searchParams.get("names").includes(claim.name)) };
+    }
+
+    const limit = Number(searchParams.get("limit")), before = parseInt(searchParams.get("before") ?? height + 1);
+    const rows = this.historyOf(name).filter(row => row.height < before);
+    const next = rows.length > limit ? `addresses/${name}/history?limit=${limit}&before=${rows[limit - 1].height}:0` : undefined;
+    return { transactions: rows.slice(0, limit), indexed_height: height, next };
+  }
+
+  /** Returns what the checkout says of a request. */
+  async open(order) {
+    const { search, findEarlier, isCounted, sumRefunds, describeStanding } = this.page;
+    const payments = findEarlier((await search(Me)).rows, order)[0].filter(one => !isCounted(order, one));
+    return describeStanding(order, payments, await sumRefunds(Me, order, payments));
+  }
+
+  /** Returns what the wallet says of a table under a name. */
+  async check(id, payees) {
+    const whole = await this.page.readWhole(Me, id, payees && tableOf(payees));
+    return { whole, due: whole.due, ...this.page.describeOrder(whole, payees ?? [], "Paid") };
+  }
+
+  /** Returns what the wallet says of each row of a table that has a new name. */
+  async warnings(payees) {
+    const earlier = this.page.findEarlier((await this.page.search(Me)).rows, tableOf(payees));
+    return payees.map((payee, at) => this.page.describeRow(payee, earlier[at])?.replace(/ on .*/, ""));
+  }
+}
+
+const row = (address, coins, reference) => ({ address, amount: coins * Coin, reference });
+const invoice = coins => row(Shop, coins, "INV-1");
+const tableOf = payees => ({ payees, outputs: payees, isTable: true });
+const request = coins => ({ payees: [invoice(coins)], outputs: [invoice(coins), { amount: 0 }], isRequest: true, id: "derived" });
+const totalsOf = ({ totals }) => Object.fromEntries(totals.filter(([, value]) => value));
+const sum = some => some.reduce((total, one) => total + one.amount, 0);
+const many = Array.from({ length: 201 }, (_, at) => row(hashOf(at), 1));
+
+const scenario = (name, run) => test(name, () => (scene => run(scene, scene.page))(new Scene()));
+
+/** Tests a rule with random inputs. A failure names the seed of its run. */
+const property = (name, runs, run) => test(name, async () => {
+  for (let count = 0; count < runs; count++) {
+    const seed = `${process.env.BLOOM_TEST_SEED ?? 1}.${count}`, random = seeded(seed), below = limit => Math.floor(limit * random());
+    await run(new Scene(), below).catch(cause => Promise.reject(new Error(`seed ${seed}: ${cause.stack}`)));
+  }
+});
+
+// Each payment for a request of 10 has its amount, and then those of its refunds.
+for (const [payments, headline, coins, rest] of [
+  [[[4]], "Partly paid", 4, 6], [[[4], [6]], "You paid before", 10], [[[5], [5]], "You paid before", 10], [[[12]], "You paid before", 12],
+  [[[4, 4], [6, 6]], "Refunded", 10], [[[12, 2]], "You paid before", 10], [[[12, 2, 10]], "Refunded", 12], [[[4, 4]], "Refunded", 4],
+  [[[4, 4], [6]], "Partly refunded", 4, 4], [[[10, 10], [10]], "You paid before", 10],
+]) {
+  scenario(`A request of 10 with ${JSON.stringify(payments)} says "${headline}"`, async scene => {
+    scene.refund(scene.pay(Me, [row(Shop, 10, "INV-2")]), 10 * Coin);
+    for (const [paid, ...refunds] of payments) {
+      const output = scene.pay(Me, [invoice(paid)]);
+      for (const refund of refunds) scene.refund(output, refund * Coin);
+    }
+
+    const said = await scene.open(request(10));
+    assert.deepEqual([said.headline, said.amount], [headline, BigInt(coins * Coin)]);
+    assert.equal(said.rest?.label, rest && `Pay the other ${rest} SHOP`);
+    assert.equal(said.rest?.isAdvised === true, headline === "Partly paid");
+  });
+}
+
+scenario("The rest of a request has the id of the till's code for it, and its own first half does not pay it", async (scene, page) => {
+  scene.pay(Me, [invoice(5)]);
+  const { order } = (await scene.open(request(10))).rest;
+  assert.deepEqual([order.id, order.outputs, await page.idOf(order)], [undefined, request(5).outputs, await page.idOf(request(5))]);
+  assert.equal((await scene.open(order)).amount, 0n);
+  scene.pay(Me, [invoice(5)]);
+  assert.equal((await scene.open(order)).headline, "You paid before");
+});
+
+scenario("A refund counts only if it is final, is the payee's, and names the payment's output", async scene => {
+  const output = scene.pay(Me, [invoice(10), row(Shop, 10, "INV-2")]);
+  scene.refund(output.replace(/1$/, "2"), 10 * Coin);
+  scene.refund(output, 10 * Coin, {}, Thief);
+  scene.refund(output, 10 * Coin, { isFinal: false });
+  assert.equal((await scene.open(request(10))).headline, "You paid before");
+});
+
+scenario("A new payment, a refund and a table offer no further payment", async (_, { describeStanding }) => {
+  const paid = [{ txid: Old, amount: Coin, isFinal: true }], refund = { payees: [row(Shop, 2, "Refund 0123456789ab:1")] };
+  const screens = [describeStanding(request(1), paid, 0n, { isNew: true }), describeStanding(refund, paid, 0n),
+    describeStanding(tableOf([invoice(1)]), paid, 0n)];
+  assert.deepEqual(screens.map(({ headline, rest, again }) => [headline, rest ?? again]),
+    [["You paid", undefined], ["You refunded before", undefined], ["You paid before", undefined]]);
+});
+
+property("A request is called paid only if it is, and its rest leaves the payee exactly what was asked", 300, async (scene, below) => {
+  const asked = 1 + below(12);
+  let kept = 0, isFinal = true;
+  for (let count = 1 + below(4); count > 0; count--) {
+    const paid = 1 + below(8), isPending = below(5) === 0, back = isPending ? 0 : below(2) * below(paid + 1);
+    const output = scene.pay(Me, [invoice(paid)], { isFinal: !isPending });
+    if (back > 0) scene.refund(output, back * Coin);
+    [kept, isFinal] = [kept + paid - back, isFinal && !isPending];
+  }
+
+  const { headline, rest } = await scene.open(request(asked));
+  assert.equal(headline === "You paid before", isFinal && kept >= asked);
+  assert.equal(headline === "Refunded", kept === 0);
+  assert.equal(rest && kept * Coin + sum(rest.order.outputs), kept > 0 && kept < asked ? asked * Coin : undefined);
+  if (!rest) return;
+  scene.pay(Me, rest.order.payees);
+  for (const order of [request(asked), rest.order]) assert.equal((await scene.open(order)).rest, undefined);
+});
+
+scenario("The search says how far back it has looked, unless it has read the whole history", async (scene, { search, timeOf }) => {
+  assert.equal((await search(Me)).limit, undefined);
+  for (let count = 0; count < 1050; count++) scene.pay(Shop, [row(Me, 1)]);
+  for (const { limit } of [await search(Me), await search(Me)]) assert.ok(limit.endsWith(`only back to ${timeOf({ time: Time })}.`));
+});
+
+scenario("A new shop can take the fees of two sales from the second refund, which is then complete", async (scene, page) => {
+  const [first, second] = [3, 5].map(coins => scene.pay(Shop, [row(Me, coins, `sale of ${coins}`)])), fee = 296;
+  scene.refund(first, 3 * Coin, { fee }, Me, Shop);
+  const payees = [row(Shop, 5, page.refundReference(second))], order = { payees, outputs: payees }, available = 5 * Coin - fee;
+  const { fees } = await page.checkRefund(Me, order, []), outputs = [{ output: `${Old}:1`, amount: available }];
+  const [{ amount }] = page.lessTheFee(order, { available, outputs }, Me, fees).payees;
+  assert.equal(page.lessTheFee(order, { available: available - 1, outputs }, Me, fees), undefined);
+  scene.refund(second, amount, { fee: available - amount }, Me, Shop);
+  assert.equal(page.tally(5 * Coin, page.findPayments(scene.historyOf(Me), "sale of 5")).outcome, "refunded");
+});
+
+scenario("The fees of later refunds do not complete the refund of a part", async (scene, page) => {
+  const [first, second] = [3, 5].map(coins => scene.pay(Shop, [row(Me, coins, `sale of ${coins}`)]));
+  scene.refund(first, 2 * Coin, {}, Me, Shop);
+  scene.refund(second, Coin, { fee: Coin }, Me, Shop);
+  assert.equal(page.tally(3 * Coin, page.findPayments(scene.historyOf(Me), "sale of 3")).outcome, "refunded_part");
+});
+
+scenario("Each refusal for lack of money names the balance", async (_, { quote }) => {
+  const funds = { available: 50, immature: 0, waiting: 0, outputs: [] }, has = "You have 0.0000005 SHOP, which is not enough for";
+  assert.equal(quote(request(2), funds, Me).fault, `${has} 2 SHOP.`);
+  for (const order of [{ ...request(2), isAll: true }, { outputs: [{ address: Me, amount: 1 }] }])
+    assert.equal(quote(order, funds, Me).fault, `${has} the fee.`);
+});
+
+scenario("A row with a corrected reference is paid, under its table's name and under another one", async scene => {
+  const rows = [row(Anna, 100, "Jan A"), row(Ben, 200, "Jan B"), row(Cem, 300, "Jan C")];
+  await scene.order("Sal 01", rows.with(2, row(Cem, 300, "Jna C")));
+  const said = await scene.check("Sal 01", rows);
+  assert.deepEqual([said.headline, totalsOf(said), said.due, said.mayClose], ["Paid", { Paid: "600 SHOP to 3 payees" }, undefined, false]);
+  assert.equal(said.rows[2].state, "has got 300 SHOP under this name");
+  assert.deepEqual(await scene.warnings([rows[2], row(Shop, 1)]), ["With another reference, you paid 300 SHOP", undefined]);
+});
+
+scenario("A table under a new name marks each address that was paid, with its last payment", async scene => {
+  scene.pay(Me, [row(Ben, 7)]);
+  await scene.order("Bonus", [row(Anna, 11), row(Ben, 22)]);
+  assert.deepEqual(await scene.warnings([row(Anna, 11), row(Ben, 25)]), ["You paid 11 SHOP", "You paid 22 SHOP"]);
+});
+
+scenario("Changed amounts show their differences, and another name is advised only after the next rest is cancelled", async scene => {
+  const rows = [row(Anna, 110), row(Ben, 190)];
+  await scene.order("Sal", [row(Anna, 100), row(Ben, 200), row(Cem, 300)]);
+  const said = await scene.check("Sal", rows);
+  assert.deepEqual([said.headline, said.mayClose, said.whole.nextId], ["Paid with other amounts", true, "Sal#rest1"]);
+  assert.match(said.words, /Close it first, which cancels Sal#rest1/);
+  assert.deepEqual(totalsOf(said),
+    { Paid: "600 SHOP to 3 payees", "Not paid": "10 SHOP to 1 payee", "Paid too much": "310 SHOP to 2 payees" });
+  assert.deepEqual(said.rows.map(one => one.state.replace(" under this name", "")), ["has got 100 SHOP: 10 SHOP less than the table asks",
+    "has got 200 SHOP: 10 SHOP more than the table asks", "has got 300 SHOP, but is not in this table"]);
+
+  await scene.cancel("Sal#rest1", 0, { isFinal: false });
+  assert.equal((await scene.check("Sal", rows)).headline, "Not final yet");
+  scene.transactions.at(-1).block.confirmations.final = true;
+  assert.match((await scene.check("Sal", rows)).words, /is closed/);
+  assert.equal((await scene.check("Sal")).headline, "Paid");
+});
+
+scenario("A cancelled table has a rest until one is cancelled before it has begun, and later rests still count", async scene => {
+  await scene.order("Sal", many);
+  assert.deepEqual((await scene.check("Sal", many)).due.paidParts, 1);
+  await scene.cancel("Sal", 1);
+  const { id, order } = (await scene.check("Sal", many)).due;
+  assert.deepEqual([id, order.payees], ["Sal#rest1", [many[200]]]);
+  await scene.cancel("Sal#rest1");
+  assert.equal((await scene.check("Sal", many)).due, undefined);
+  await scene.order("Sal#rest2", order.payees);
+  const said = await scene.check("Sal", many);
+  assert.deepEqual([said.headline, totalsOf(said)], ["Paid", { Paid: "201 SHOP to 201 payees" }]);
+});
+
+scenario("A name that was cancelled before it paid anybody has no rest", async scene => {
+  await scene.cancel("Sal");
+  const { headline, due, mayClose } = await scene.check("Sal", many);
+  assert.deepEqual([headline, due, mayClose], ["Cancelled", undefined, false]);
+});
+
+scenario("An open order is not continued after a rest of it has paid", async scene => {
+  await scene.order("Sal", many);
+  await scene.order("Sal#rest1", [many[200]]);
+  const { due, whole } = await scene.check("Sal", many);
+  assert.deepEqual([due, whole.openIds, whole.payments.length], [undefined, ["Sal"], 201]);
+});
+
+property("Whoever follows the page through corrections gives no address more than a table has asked for it", 60, async (scene, below) => {
+  const addresses = [Anna, Ben, Cem], draw = () => row(addresses[below(3)], 1 + below(3), [undefined, "Jan", "Jna"][below(3)]);
+  const to = (address, payees) => sum(payees.filter(one => one.address === address)), most = new Map();
+  const paid = () => scene.transactions.flatMap(one => one.outputs.filter(output => output.amount > 0 && !output.change));
+  let rows = [draw()];
+  for (let step = 0; step < 6; step++) {
+    for (const address of addresses) most.set(address, Math.max(most.get(address) ?? 0, to(address, rows)));
+    const said = await scene.check("Sal", rows), missing = addresses.map(address => Math.max(0, to(address, rows) - to(address, paid())));
+    const lack = missing.reduce((total, one) => total + one) / Coin;
+    if (step > 0) assert.equal(parseFloat(totalsOf(said)["Not paid"] ?? 0), lack);
+    assert.equal(said.headline === "Paid", addresses.every(address => to(address, rows) === to(address, paid())));
+    if (said.due) await scene.order(said.due.id, said.due.order.payees);
+    else if (said.mayClose && below(2)) await scene.cancel(said.whole.nextId);
+    if (said.whole.isClosed) assert.equal(said.due, undefined);
+    for (const address of addresses) assert.ok(to(address, paid()) <= most.get(address));
+    rows = below(3) ? [...rows, draw()].reverse() : rows.with(below(rows.length), draw());
+  }
+});
+
+for (const [signersFrom, counts] of [[undefined, true], [23, true], [22, false]]) {
+  scenario(`A record of succession in block 22 ${counts ? "counts" : "is void"} with signers from ${signersFrom}`, async (scene, page) => {
+    const wage = [row(Anna, 1)];
+    scene.network.signers_from = signersFrom;
+    scene.pay(Old, [row(Ben, 1)], { mark: await page.nameOf("faked") + await page.digestOf(tableOf(wage)) });
+    for (let number = 1; number <= 21; number++)
+      await scene.order(`bloom: predecessor ${number}`, [{ address: number === 21 ? Old : hashOf(number), amount: 1 }]);
+    await scene.order("paid", wage, { from: Old });
+    scene.pay(Old, [row(Me, 20)]);
+    await scene.order("late", wage, { from: Old });
+
+    const [paid, faked, late] = await Promise.all(["paid", "faked", "late"].map(id => scene.check(id, wage)));
+    assert.deepEqual([paid, faked, late].map(one => one.whole.stage !== "unused"), [counts, counts, false]);
+    if (counts) assert.deepEqual([paid.headline, totalsOf(faked)["Not paid"]], ["Paid", "1 SHOP to 1 payee"]);
+  });
+}
+
+const key = { address: Me, publicKey: Me }, signers = (...keys) => ({ threshold: 1, keys, height: 7 });
+
+scenario("A new key is the only signer afterwards", async (_, { changeTo }) => {
+  const { readRecord } = load("signers.js", globals, {});
+  assert.deepEqual(readRecord([{}, ...changeTo(Me, Next).outputs]), { threshold: 1, keys: [Next] });
+});
+
+scenario("The wallet advises to remove a key only if it is replaced, and not while its own change is undecided", async (_, page) => {
+  for (const present of [undefined, signers(Me, Thief), signers(Next)]) assert.match(page.warnOfKey(key, present, Next), /Keep the files/);
+  for (const next of [undefined, Next]) assert.match(page.warnOfKey(key, signers(Thief), next), /Remove it/);
+  assert.equal(page.warnOfKey(key, signers(Me, Thief)), undefined);
+  assert.doesNotMatch(page.warnOfKey(key, { ...signers(Me, Anna), threshold: 2 }), /Remove/);
+});
+
+scenario("The key of a sealer or a member is not replaced, nor one without the fee", async (_, { findRekeyFault }) => {
+  const funds = { height: 10, available: Coin, immature: 0, waiting: 0, outputs: [{ output: `${Old}:1`, amount: Coin }] };
+  const list = (height, ...keys) => ({ height, keys }), fault = (network, own = funds) => findRekeyFault(key, own, network);
+  for (const lists of [[list(1, Me)], [list(1, Me), list(12, Anna)], [list(1, Anna), list(50, Me)]])
+    assert.match(fault({ sealers: lists[0], changes: lists.slice(1) }), /is a sealer.*amendment.*pay them all/);
+  assert.match(fault({ changes: [], members: [Me] }), /is a member/);
+  assert.equal(fault({ sealers: list(1, Me), changes: [list(11, Anna)] }), undefined);
+  assert.match(fault({ changes: [] }, { ...funds, available: 0, outputs: [] }), /^You have 0 SHOP, which is not enough for the fee/);
+});
