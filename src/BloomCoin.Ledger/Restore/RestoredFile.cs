@@ -174,16 +174,7 @@ internal static class RestoredFile
             await db.Execute($"INSERT OR REPLACE INTO main.{name} ({columns}) SELECT {values} FROM backup.{name} NOT INDEXED");
         await db.Execute("DETACH backup");
 
-        // The system's temporary folder can be small, or in memory. The setting holds for the process, which has no other file open yet.
-        var folder = Environment.GetEnvironmentVariable("SQLITE_TMPDIR") is null ? Path.GetDirectoryName(file)! : "";
-        await db.Execute($"PRAGMA temp_store_directory = '{folder.Replace("'", "''", StringComparison.Ordinal)}'");
-        try
-        {
-            foreach (var index in indexes) await db.Execute(index.Text);
-        }
-        finally
-        {
-            raw.sqlite3_exec(target.Handle, "PRAGMA temp_store_directory = ''");
-        }
+        using var sorting = new SqliteTempFolder(file);
+        foreach (var index in indexes) await db.Execute(index.Text);
     }
 }

@@ -27,6 +27,9 @@ internal sealed class SchemaMigration
     private readonly IReadOnlyList<SchemaScript> _scripts;
     private readonly string _component;
 
+    /// <summary>The session that <see cref="OnWait"/> has named last.</summary>
+    private string? _reported;
+
     public SchemaMigration(SqlDialect dialect, string component)
         : this(dialect, component, SchemaScript.ReadAll(dialect, component))
     {
@@ -54,19 +57,30 @@ internal sealed class SchemaMigration
     public async Task Apply(DbDataSource source, CancellationToken cancellation)
     {
         await using var connection = await source.OpenConnectionAsync(cancellation);
-        string? reported = null;
+        while (true)
+        {
+            await using var step = await Begin(connection, cancellation);
+            await step.Transaction.CommitAsync(cancellation);
+            if (step.IsLast) return;
+        }
+    }
+
+    /// <summary>Runs the next scripts in a transaction, and leaves it open. On SQLite, that is every script that the file lacks.</summary>
+    /// <inheritdoc cref="Apply" path="/exception"/>
+    public async Task<Step> Begin(DbConnection connection, CancellationToken cancellation)
+    {
         while (true)
         {
             try
             {
-                if (!await ApplyNext(connection, cancellation)) return;
+                return await TryBegin(connection, cancellation);
             }
             catch (DbException e) when (IsLocked(e))
             {
                 var holder = e is SqliteException
                     ? $"another program that writes {connection.DataSource}"
                     : await FindHolder(connection, cancellation);
-                if (holder is not null && holder != reported) OnWait?.Invoke($"the update of the schema waits for {reported = holder}");
+                if (holder is not null && holder != _reported) OnWait?.Invoke($"the update of the schema waits for {_reported = holder}");
                 await Task.Delay(RetryAfter, TimeProvider.System, cancellation);
             }
         }
@@ -102,28 +116,28 @@ internal sealed class SchemaMigration
         return await command.ExecuteScalarAsync(cancellation) as string;
     }
 
-    /// <summary>Applies the next script in a transaction of its own, so that a crash never leaves half of one.</summary>
-    /// <returns>False if all scripts are applied.</returns>
-    private async Task<bool> ApplyNext(DbConnection connection, CancellationToken cancellation)
+    private async Task<Step> TryBegin(DbConnection connection, CancellationToken cancellation)
     {
-        await using var transaction = await connection.BeginTransactionAsync(cancellation);
-        if (_dialect.Lock is not null)
-            await Execute(transaction, _dialect.Lock, cancellation);
-        await Execute(transaction, _dialect.CreateVersions, cancellation);
-
-        var applied = await ReadApplied(transaction, cancellation);
-        Compare(applied);
-        if (applied.Count == _scripts.Count)
+        var transaction = await connection.BeginTransactionAsync(cancellation);
+        try
         {
-            await transaction.CommitAsync(cancellation);
-            return false;
-        }
+            if (_dialect.Lock is not null)
+                await Execute(transaction, _dialect.Lock, cancellation);
+            await Execute(transaction, _dialect.CreateVersions, cancellation);
 
-        if (_dialect.StopWriters is not null)
-            await Execute(transaction, _dialect.StopWriters, cancellation);
-        await ApplyScript(transaction, _scripts[applied.Count], cancellation);
-        await transaction.CommitAsync(cancellation);
-        return true;
+            var applied = await ReadApplied(transaction, cancellation);
+            Compare(applied);
+            var next = _scripts.Skip(applied.Count).Take(_dialect.ScriptsPerTransaction).ToList();
+            if (next.Count > 0 && _dialect.StopWriters is not null)
+                await Execute(transaction, _dialect.StopWriters, cancellation);
+            foreach (var script in next) await ApplyScript(transaction, script, cancellation);
+            return new Step(transaction, applied.Count + next.Count == _scripts.Count);
+        }
+        catch
+        {
+            await transaction.DisposeAsync();
+            throw;
+        }
     }
 
     /// <summary>Checks that the applied scripts are the first ones of this program.</summary>
@@ -204,6 +218,14 @@ internal sealed class SchemaMigration
         command.Parameters.Add(parameter);
     }
 
+    /// <summary>Scripts that have run, but are not committed. Disposing the step before its commit undoes them.</summary>
+    /// <param name="Transaction">Their transaction.</param>
+    /// <param name="IsLast">Whether the database lacks no further script.</param>
+    public sealed record Step(DbTransaction Transaction, bool IsLast) : IAsyncDisposable
+    {
+        public ValueTask DisposeAsync() => Transaction.DisposeAsync();
+    }
+
     private sealed record AppliedScript(string Name, string Checksum);
 }
 
@@ -260,6 +282,9 @@ internal sealed record SqlDialect(string Name, string? Lock, string HasChain)
     /// </summary>
     public string? StopWriters { get; private init; }
 
+    /// <summary>One where running silos wait for the transaction. Otherwise all, so that a failure leaves the former schema.</summary>
+    public int ScriptsPerTransaction { get; private init; } = int.MaxValue;
+
     /// <summary>A query that returns a row if the table @name exists.</summary>
     public required string HasTable { get; init; }
 
@@ -283,6 +308,7 @@ internal sealed record SqlDialect(string Name, string? Lock, string HasChain)
         """, "SELECT 1 FROM pg_tables WHERE tablename = 'best_chain' AND schemaname = ANY (current_schemas(false))")
     {
         HasTable = "SELECT 1 WHERE to_regclass(@name) IS NOT NULL",
+        ScriptsPerTransaction = 1,
         StopWriters = "DO $$ BEGIN IF to_regclass('tip') IS NOT NULL THEN LOCK TABLE tip IN EXCLUSIVE MODE; END IF; END $$",
     };
 }
