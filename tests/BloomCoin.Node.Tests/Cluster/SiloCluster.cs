@@ -123,7 +123,7 @@ internal sealed class ClusterSilo : IAsyncDisposable
     public async Task Start()
     {
         var before = _node;
-        _node = IsHosted ? await HostedNode.Start(_settings) : await NodeProcess.Start(_settings, before?.Ports ?? _ports);
+        _node = IsHosted ? await HostedNode.Start(_settings, _ports) : await NodeProcess.Start(_settings, before?.Ports ?? _ports);
         if (before is not null) await before.DisposeAsync();
     }
 

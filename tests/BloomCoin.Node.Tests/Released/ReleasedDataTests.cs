@@ -15,8 +15,8 @@ using static BloomCoin.Node.Tests.Released.ReleasedNetwork;
 namespace BloomCoin.Node.Tests.Released;
 
 /// <summary>
-/// Each release writes a network with a final and a pending payment, a journal, a receipt and a backup. On its store, and on the restored
-/// backup, the present version must give the release's answers and go on.
+/// Each release writes a network with a final and a pending payment, a journal, a receipt, a replaced key and a backup. On its store, and
+/// on the restored backup, the present version must give the release's answers and go on.
 /// </summary>
 [Trait("Needs", "Time"), Trait("Needs", "Releases"), Trait("Needs", "PostgreSQL")]
 public abstract class ReleasedDataTests(PostgreSqlServer server, StorageProvider provider)
@@ -146,6 +146,7 @@ public abstract class ReleasedDataTests(PostgreSqlServer server, StorageProvider
             final = TxidOf(await network.Run(sealer, network.Pay("final")));
             if (network.HasJournalAndReceipts)
                 await File.WriteAllTextAsync(network.PathOf("receipt.json"), await network.Run(sealer, "receipt", final));
+            if (network.HasSigners) await network.Rekey(sealer);
             await Stop(sealer);
         }
 

@@ -4,7 +4,7 @@ using BloomCoin.Wallet;
 
 namespace BloomCoin.Node.Tests.Released;
 
-/// <summary>A network with one sealer, which the <c>bloom</c> of a release creates and uses, with what that release can do.</summary>
+/// <summary>A network that the <c>bloom</c> of a release creates and uses, with what that release can do.</summary>
 internal sealed class ReleasedNetwork(string version) : IDisposable
 {
     public const string Payee = "5914d7dd76d26e99bc263bc9fa339db314efd7b21db8913d218bbe78e393f4b4";
@@ -18,15 +18,17 @@ internal sealed class ReleasedNetwork(string version) : IDisposable
 
     public bool HasJournalAndReceipts => IsSince("0.3.0");
 
+    public bool HasSigners => IsSince("0.15.0");
+
     public string Definition => PathOf("network.json");
 
     public string PayerKey => PathOf(IsFirst ? "sealer-1.key" : "treasury.key");
 
     public string PathOf(string file) => Path.Combine(_folder.FullName, "shop", file);
 
-    public Task Create() => Run(node: null,
+    public Task Create(int sealers = 1) => Run(node: null,
     [
-        "network", "new", "shop", "--sealers=1", "--block-time=2s",
+        "network", "new", "shop", $"--sealers={sealers}", "--block-time=2s",
         .. If(!IsFirst, "--coins=1000"), .. If(IsSince("0.6.0"), "--min-block-time=200ms"),
     ]);
 
@@ -42,13 +44,22 @@ internal sealed class ReleasedNetwork(string version) : IDisposable
         }
     }
 
-    /// <summary>Returns the settings of the sealer's node. While it does not seal, its answers stay the same.</summary>
-    public NodeSettings Settings(NodeStore store, bool seals) =>
-        new(store, Definition, RoundsPerSecond: seals ? 100 : null) { More = [$"--Bloom:Mining:KeyFile={PathOf("sealer-1.key")}"] };
+    /// <summary>Returns the settings of a sealer's node. While it does not seal, its answers stay the same.</summary>
+    public NodeSettings Settings(NodeStore store, bool seals, int sealer = 1) => new(store, Definition, RoundsPerSecond: seals ? 100 : null)
+    {
+        More = [$"--Bloom:Mining:KeyFile={PathOf($"sealer-{sealer}.key")}"],
+    };
 
     /// <summary>Returns the command that pays one coin, and waits until the payment is final.</summary>
     public string[] Pay(string id) =>
         ["pay", PayerKey, Payee, "1", "--wait", .. If(!IsFirst, $"--reference={id}"), .. If(HasJournalAndReceipts, $"--id={id}")];
+
+    /// <summary>Replaces the payer's key. The new key takes the place of the former one's file.</summary>
+    public async Task Rekey(TestNode node)
+    {
+        await Run(node, "rekey", PayerKey, PathOf("next.key"));
+        File.Move(PathOf("next.key"), PayerKey, overwrite: true);
+    }
 
     public static string TxidOf(string payment) =>
         Assert.Single(payment.Split('\n'), line => line.StartsWith("txid ", StringComparison.Ordinal))["txid".Length..].Trim();
