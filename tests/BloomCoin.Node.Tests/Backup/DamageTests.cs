@@ -5,12 +5,10 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace BloomCoin.Node.Tests.Backup;
 
-/// <summary>The backup of a damaged database fails, and leaves the earlier backup.</summary>
+/// <summary>The backup of a damaged database fails, and leaves the earlier backup. See also <see cref="LostPageTests"/>.</summary>
 [Trait("Needs", "Time")]
-public sealed class DamageTests(PostgreSqlServer server)
+public sealed class DamageTests
 {
-    private static readonly byte[] Earlier = "an earlier backup"u8.ToArray();
-
     [Theory]
     [InlineData(null)]   // a page of zeros
     [InlineData("UPDATE output SET amount = amount + 1 WHERE NOT is_coinbase")]
@@ -38,34 +36,5 @@ public sealed class DamageTests(PostgreSqlServer server)
         Assert.Equal(good, await File.ReadAllBytesAsync(file));
         await Eventually.True("the damage is a condition", () =>
             node.Services.GetRequiredService<SiloConditions>().Active.Any(condition => condition.Kind == ConditionKind.DatabaseDamaged));
-    }
-
-    [Fact, Trait("Needs", "PostgreSQL")]
-    public async Task On_PostgreSQL_the_rows_of_a_lost_page_are_missed()
-    {
-        using var store = NodeStore.PostgreSql(await server.CreateDatabase());
-        await using (var node = await HostedNode.Start(new NodeSettings(store)))
-            Assert.Equal(0, (await Bloom.Run(node, "import", ReferenceChain.Path)).Code);
-        var file = Path.Combine(store.Directory, "good.dump");
-        await File.WriteAllBytesAsync(file, Earlier);
-
-        // The chain has no marks, so one is made up, for which there is no claim.
-        await Sql.Run(store.Database!, """
-            UPDATE output SET amount = 0 WHERE id = (
-                SELECT min(n.id) - 1 FROM output n JOIN maker m ON m.id = n.id >> 20 WHERE n.id & 1048575 = 1 AND NOT m.is_coinbase)
-            """);
-        Assert.Equal(
-            (1, "backup: the database is damaged: it lacks claims, so nothing was saved"),
-            await BackupTests.Run("backup", store.Database!, file));
-
-        foreach (var (table, lack) in new[] { ("output", "unspent outputs"), ("maker", "addresses or transactions"), ("body", "blocks") })
-        {
-            await Sql.Run(store.Database!, $"DELETE FROM {table} WHERE ctid BETWEEN '(5,0)' AND '(15,0)'");
-            Assert.Equal(
-                (1, $"backup: the database is damaged: it lacks {lack}, so nothing was saved"),
-                await BackupTests.Run("backup", store.Database!, file));
-        }
-
-        Assert.Equal(Earlier, await File.ReadAllBytesAsync(file));
     }
 }
