@@ -6,6 +6,9 @@ namespace BloomCoin.Web.Api;
 /// <summary>GET /backup</summary>
 internal sealed class BackupRoute
 {
+    private const string InPostgreSql = "this node keeps its data in PostgreSQL: make the backup with deploy/postgresql/backup, "
+        + "which the package has as /usr/lib/bloomcoin/postgresql/backup";
+
     private readonly OpenStreams _backups = new(total: 1, perCaller: 1);
 
     public static void Map(IEndpointRouteBuilder api) => api.MapGet("/backup", new BackupRoute().Get).Requires(Right.Operate)
@@ -16,7 +19,7 @@ internal sealed class BackupRoute
 
     private async Task<IResult> Get([FromServices] WebSettings settings, [FromServices] ChainParameters network, HttpContext context)
     {
-        if (settings.CopyDatabase is not { } copy) return Problem.Missing("this node keeps its data in PostgreSQL: make the backup with deploy/postgresql/backup");
+        if (settings.CopyDatabase is not { } copy) return Problem.Missing(InPostgreSql);
         if (HeadRequest.Is(context)) return TypedResults.Bytes([], BlockTransfer.Binary);
         if (_backups.Enter(context) is { } refusal) return refusal;
         try
