@@ -234,13 +234,34 @@ public sealed class UpAndDownTests : IDisposable
     {
         _cloud["waits"] = "";
         await _cloud.Succeed("up --yes");
-        Assert.Contains("bloom network begin GENESIS", _cloud.Calls);
+        Assert.False(_cloud.Has("waits"));
+
+        _cloud["waits"] = "";
+        Assert.Contains("the sealer has no chain, and begins none", (await _cloud.Run("up --yes")).Lines, StringComparison.Ordinal);
 
         (_cloud["waits"], _cloud[Kept("network/first-start-1")]) = ("restored", "");
         var (code, lines) = await _cloud.Run("up --yes");
         Assert.True(code != 0 && lines.Contains("the sealer still waits", StringComparison.Ordinal), lines);
         await _cloud.Succeed("up", answer: "yes");
         Assert.False(_cloud.Has("waits"));
+    }
+
+    [Fact]
+    public async Task Up_stops_only_silos_from_before_the_last_release_and_only_when_its_image_is_ready()
+    {
+        await _cloud.Succeed("up --yes");
+        _cloud["silos"] = $"registry/bloomcoin:{ReleasedBuild.Last}-1a2b-3c4d";
+        await _cloud.Succeed("up");
+        Assert.DoesNotContain(" delete ", _cloud["calls"], StringComparison.Ordinal);
+
+        _cloud["silos"] += $" registry/bloomcoin:{ReleasedBuild.Versions[^2]}-1a2b-3c4d";
+        (_cloud["base"], _cloud["broken-sources"]) = ("patched", "");
+        Assert.Contains("the build of the image has failed", (await _cloud.Run("up")).Lines, StringComparison.Ordinal);
+        Assert.True(_cloud.Has("silos"));
+
+        File.Delete(_cloud.PathOf("broken-sources"));
+        await _cloud.Succeed("up");
+        Assert.Matches("(?s)az acr build .* delete deployment compute gateway [^\n]*\nkubectl apply ", _cloud["calls"]);
     }
 
     [Fact]
