@@ -21,14 +21,16 @@ public sealed class ReleasedLinksTests
         { "deploy/azure/README.md", "what-it-costs" },
         { "deploy/kubernetes/README.md", "back-up-restore-and-compact" },
         { "deploy/kubernetes/README.md", "let-customers-in" },
+        { "docs/limits.md", "the-store" },
         { "docs/operations.md", "backup-and-restore" },
         { "docs/operations.md", "compact-a-database" },
         { "docs/operations.md", "conditions" },
         { "docs/operations.md", "install" },
         { "docs/operations.md", "run-a-silo-as-a-service" },
+        { "docs/postgresql.md", "back-up-and-restore" },
     };
 
-    /// <summary>The anchors of the runbooks in deploy/prometheus/alerts.yml and in the alerts on Azure, from 0.2.0 to 0.12.0.</summary>
+    /// <summary>The anchors of the runbooks in deploy/prometheus/alerts.yml and in the alerts on Azure, from 0.2.0 to 0.15.0.</summary>
     private static readonly string[] Alerts =
     [
         "bloomcallsslow", "bloomdeepreorganisation", "bloomfilesnearlimit", "bloominternalerrors", "bloommanybans", "bloommanyviolations",

@@ -16,12 +16,14 @@ internal sealed partial class GuidePage(params string[] path)
     public string Text { get; } = File.ReadAllText(RepositoryFile.Path(path));
 
     /// <summary>The shell commands of the page. Continued lines are joined, and comments removed.</summary>
+    /// <remarks>The choice of the cluster is left out: the page's function <c>kube</c> appears as <c>kubectl</c>.</remarks>
     public IEnumerable<string> Commands =>
         from block in Blocks
         from line in block.Replace("\\\n", " ", StringComparison.Ordinal).Split('\n')
         let command = line.Split(" #", 2)[0].Trim()
-        where command.Length > 0
-        select command;
+        where command.Length > 0 && !command.StartsWith("kube() ", StringComparison.Ordinal)
+            && !command.StartsWith("context=", StringComparison.Ordinal)
+        select Kube().Replace(command, "kubectl ").Replace(" --context \"${context:?}\"", "", StringComparison.Ordinal);
 
     /// <summary>The blocks of shell commands.</summary>
     public IEnumerable<string> Blocks => Block().Matches(Text).Select(block => block.Groups["lines"].Value);
@@ -59,4 +61,7 @@ internal sealed partial class GuidePage(params string[] path)
 
     [GeneratedRegex(@"^ *```bash\n(?<lines>.*?)^ *```", RegexOptions.ExplicitCapture | RegexOptions.Multiline | RegexOptions.Singleline, Timeout.Infinite)]
     private static partial Regex Block();
+
+    [GeneratedRegex(@"(?<=^|\$\()kube ", RegexOptions.None, Timeout.Infinite)]
+    private static partial Regex Kube();
 }

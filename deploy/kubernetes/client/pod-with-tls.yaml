@@ -1,8 +1,8 @@
-# The same as pod.yaml for silos that use TLS, as in overlays/aks. Replace the image by that of your silos.
+# The same as pod.yaml for silos that use TLS, as in overlays/aks. Replace the image by that of your silos. ../README.md defines kube.
 # The Secret has the certificate of an application, which the port for silos refuses. deploy/azure/up creates it; otherwise run:
-#   kubectl --namespace bloomcoin create secret generic bloomcoin-client-tls --from-file app.crt --from-file app.key --from-file ca.crt
-#   kubectl apply -f deploy/kubernetes/client/pod-with-tls.yaml
-#   kubectl --namespace bloomcoin exec client -- bloom status
+#   kube --namespace bloomcoin create secret generic bloomcoin-client-tls --from-file app.crt --from-file app.key --from-file ca.crt
+#   kube apply -f deploy/kubernetes/client/pod-with-tls.yaml
+#   kube --namespace bloomcoin exec client -- bloom status
 apiVersion: v1
 kind: Pod
 metadata:

@@ -1,7 +1,7 @@
-# A pod from which you can use bloom, and an example for your own client application:
-#   kubectl apply -f deploy/kubernetes/client/pod.yaml
-#   kubectl --namespace bloomcoin wait pod/client --for condition=Ready --timeout 5m
-#   kubectl --namespace bloomcoin exec client -- bloom status
+# A pod from which you can use bloom, and an example for your own client application. ../README.md defines kube:
+#   kube apply -f deploy/kubernetes/client/pod.yaml
+#   kube --namespace bloomcoin wait pod/client --for condition=Ready --timeout 5m
+#   kube --namespace bloomcoin exec client -- bloom status
 # The namespace enforces the Pod Security level restricted, which a pod of kubectl run does not meet.
 apiVersion: v1
 kind: Pod

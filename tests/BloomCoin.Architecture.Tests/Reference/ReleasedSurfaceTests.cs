@@ -10,14 +10,7 @@ public sealed class ReleasedSurfaceTests
     /// <summary>
     /// Lines of a failure that are no break, each with a comment that says why.
     /// </summary>
-    private static readonly string[] Accepted =
-    [
-        "Bloom:Mining:GuardEmptyStore: default `false`",   // an only sealer began a second chain, on which coins were spent again
-        "bloom network new: `--no-votes`",   // without votes, a final payment can be undone
-        "Bloom:Cluster:ClientRights: default `Operate`",   // with it, a stranger could make the sealer sign
-        "Bloom:Cluster:LocalApprovals: default `false`",   // a stolen gateway could make the sealer hand the network to another key
-        "Bloom:Gateway:MaxPeers: default `8`",   // 24 except on mainnet, so that each node of a small network reaches every sealer
-    ];
+    private static readonly string[] Accepted = [];
 
     private static readonly string[] Pages = ["bloom.md", "conditions.md", "configuration.md", "http.md", "telemetry.md"];
 

@@ -1,5 +1,5 @@
 # Backup, restore and compacting. Each is a suspended CronJob, so that it gets the image and the secrets of the overlay. Run one with
-# kubectl create job NAME --from cronjob/backup. The overlay must let pods of the component "job" reach the database.
+# kube create job NAME --from cronjob/backup. The overlay must let pods of the component "job" reach the database.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

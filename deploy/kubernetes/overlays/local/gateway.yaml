@@ -1,4 +1,4 @@
-# This network has no other nodes, so gateways dial no peers. To connect a node of yours: kubectl port-forward service/peers 8333
+# This network has no other nodes, so gateways dial no peers. To connect a node of yours, forward port 8333 of service/peers.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

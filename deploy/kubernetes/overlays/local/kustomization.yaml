@@ -32,7 +32,7 @@ patches:
   - path: compute.yaml
   - path: gateway.yaml
   # Local clusters have no adapter for custom metrics, so only processor time scales the gateways. Without a metrics server, there is always one:
-  # kubectl get hpa then shows cpu: <unknown>. minikube addons enable metrics-server installs it.
+  # The autoscaler then shows cpu: <unknown>. minikube addons enable metrics-server installs it.
   - target:
       kind: HorizontalPodAutoscaler
       name: gateway
