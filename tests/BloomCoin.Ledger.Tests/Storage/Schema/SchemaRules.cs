@@ -91,6 +91,7 @@ public abstract class SchemaRules : IAsyncLifetime
     public async Task A_failing_script_is_rolled_back_and_named()
     {
         await using var source = Open();
+        await Migrate(source, First);
 
         var refusal = await Assert.ThrowsAsync<SchemaException>(() => Migrate(source, First, Broken));
 
