@@ -115,7 +115,7 @@ public sealed class OldJournalTests(ShopNode shop) : IDisposable
             await (isStuck ? route.FulfillAsync(new() { Status = 422, Body = """{"outcome": "FeeTooLow"}""" }) : route.ContinueAsync());
         });
         await phone.Page.ReloadAsync();
-        await phone.Page.GetByText("Finish or cancel it").ClickAsync();
+        await phone.Visit($"/{await phone.Page.GetByText("Finish or cancel it").GetAttributeAsync("href")}");
         await phone.Page.Locator("#cancel-order").ClickAsync();
         await phone.Says("Cancelled");
         Assert.Equal(0, await shop.BalanceOf(_owner.Address));
