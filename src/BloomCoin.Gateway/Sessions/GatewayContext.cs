@@ -126,7 +126,7 @@ internal sealed class GatewayContext : IRelayContext, IDisposable
     public VoteScope? Finality { get; set; }
 
     /// <summary>The other gateways of this node's cluster.</summary>
-    public ClusterMembers Cluster { get; } = new();
+    public OtherGateways Cluster { get; } = new();
 
     /// <summary>Limits the log of failed answers. While the database is unavailable, every request of a peer fails.</summary>
     public OncePerMinute LogFailedAnswer { get; }

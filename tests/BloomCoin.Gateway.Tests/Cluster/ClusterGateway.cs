@@ -31,7 +31,7 @@ internal sealed class ClusterGateway(IServiceProvider services, SiloAddress silo
 
     public Admission Admission => services.GetRequiredService<Admission>();
 
-    public ClusterMembers Members => services.GetRequiredService<GatewayContext>().Cluster;
+    public OtherGateways Members => services.GetRequiredService<GatewayContext>().Cluster;
 
     /// <summary>The tip as this gateway knows it.</summary>
     public TipView Tip => services.GetRequiredService<GatewayContext>().Tip;

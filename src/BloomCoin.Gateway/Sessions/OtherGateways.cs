@@ -10,7 +10,7 @@ namespace BloomCoin.Gateway.Sessions;
 /// this node itself.
 /// </summary>
 /// <remarks>Its size is limited by the number of gateways; see also <see cref="OwnAddresses"/>. Every handshake reads it, so reading takes no lock.</remarks>
-internal sealed class ClusterMembers
+internal sealed class OtherGateways
 {
     private readonly Lock _lock = new();
     private volatile FrozenSet<ulong> _nonces = FrozenSet<ulong>.Empty;
@@ -70,7 +70,7 @@ internal sealed class ClusterMembers
 internal sealed class OwnAddresses
 {
     /// <summary>The number of dialled addresses that are remembered.</summary>
-    // Memory: 100 KB of a gateway. Tests: ClusterMembersTests.
+    // Memory: 100 KB of a gateway. Tests: OtherGatewaysTests.
     public const int MaxMet = 1024;
 
     private readonly Lock _lock = new();

@@ -5,10 +5,10 @@ using BloomCoin.Gateway.Sessions;
 namespace BloomCoin.Gateway.Tests.Cluster;
 
 /// <summary>The view of the cluster that a gateway builds from the directory's answers and pushes.</summary>
-public sealed class ClusterMembersTests
+public sealed class OtherGatewaysTests
 {
     private readonly Guid _directory = Guid.NewGuid();
-    private readonly ClusterMembers _members = new();
+    private readonly OtherGateways _members = new();
 
     [Fact]   // an answer and a push can arrive in the wrong order
     public void An_older_view_does_not_replace_a_newer_one()
