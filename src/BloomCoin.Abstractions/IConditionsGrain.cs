@@ -29,6 +29,10 @@ public sealed record SiloReport(
     /// <summary>The silos that this one misses; null if it does not say.</summary>
     [Id(3)]
     internal AbsentSilos? Absent { get; init; }
+
+    /// <summary>The silo's time of day when the report, or the answer with it, was sent; null if the silo does not say.</summary>
+    [Id(4)]
+    internal DateTimeOffset? Clock { get; init; }
 }
 
 /// <summary>The silos that have left the cluster, and whose places no other silo has taken.</summary>
@@ -50,7 +54,12 @@ internal sealed record AbsentSilo(
 /// <param name="Kind">The number of its kind. A silo of a later version can have kinds that others do not know.</param>
 /// <param name="Text">The cause and what to do, in one line.</param>
 [GenerateSerializer, Immutable, Alias("conditions.condition.v1"), EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReportedCondition([property: Id(0)] int Kind, [property: Id(1)] string Text);
+public sealed record ReportedCondition([property: Id(0)] int Kind, [property: Id(1)] string Text)
+{
+    /// <summary>The cause for everybody; null if the kind decides what everybody reads.</summary>
+    [Id(2)]
+    internal string? PublicText { get; init; }
+}
 
 /// <summary>The last reports of all live silos.</summary>
 /// <param name="Silos">The reports.</param>

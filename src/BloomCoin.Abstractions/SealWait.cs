@@ -31,7 +31,7 @@ public enum SealWait
     /// <summary>The blocks that the node is downloading.</summary>
     Sync = 8,
 
-    /// <summary>This machine's clock, which has jumped or is ahead of the peers' clocks.</summary>
+    /// <summary>This machine's clock, which has jumped or is ahead of the clocks of the peers or the cluster.</summary>
     Clock = 9,
 
     /// <summary>The votes on an amendment, after which no further block fits.</summary>

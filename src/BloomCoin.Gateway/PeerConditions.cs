@@ -63,7 +63,7 @@ internal sealed class PeerConditions(
         conditions.ReportFromPeers(ConditionKind.ClockDiffers, DescribeClock());
         context.Sealer.IsClockAhead = IsClockAhead();
         conditions.Report(ConditionKind.DefinitionOutdated, DescribeDefinition() ?? DescribeLists());
-        conditions.Report(ConditionKind.PeerUnreachable, DescribeMissing());
+        ReportMissing();
     }
 
     /// <summary>Only trusted peers count, because the answer keeps the sealer from sealing.</summary>
@@ -87,7 +87,8 @@ internal sealed class PeerConditions(
         if (ClockDifference.Judge(GetLeads(session => session.Clock?.Lead), allowed) is not { } difference) return null;
         var isAhead = difference.Lead < TimeSpan.Zero;
         var effect = !isSealed ? "" : isAhead ? ", which refuse its blocks" : ", whose blocks it refuses";
-        return $"the clock of this machine is {InWords(difference.Lead.Duration())} {(isAhead ? "ahead of" : "behind")} {difference.Agreeing} of {difference.Peers} peers{effect}: set the clock (NTP)";
+        return $"the clock of this machine is {ClockDifference.InWords(difference.Lead)} {difference.Agreeing} of {difference.Peers} "
+            + $"peers{effect}: set the clock (NTP)";
     }
 
     /// <summary>
@@ -126,13 +127,26 @@ internal sealed class PeerConditions(
             + "so their votes do not count here: compare the files, and give every node the newest one (bloom network export)";
     }
 
-    private string? DescribeMissing()
+    private void ReportMissing()
     {
-        var missing = configured.Missing.Select(peer => Describe("configured peer", peer));
+        List<(string? Text, string Public)> causes =
+        [
+            (DescribeBans(), "an operator's ban may keep out a missing node"),
+            (admission.DescribeLastingRefusals(), "this node keeps refusing a balancer or a private address"),
+            .. configured.Missing.Select(peer => (Describe("configured peer", peer), "a configured peer cannot be reached")),
+        ];
         if (context.Time.GetElapsedTime(_alone) >= MissingTimeout)
-            missing = missing.Concat(outbound.Seeds.Missing.Select(seed => Describe("seed", seed with { Since = Math.Max(seed.Since, _alone) })));
-        string?[] parts = [DescribeBans(), admission.Lasting.Describe(), .. missing];
-        return string.Join("; ", parts.OfType<string>()) is { Length: > 0 } text ? text : null;
+        {
+            foreach (var seed in outbound.Seeds.Missing)
+                causes.Add((Describe("seed", seed with { Since = Math.Max(seed.Since, _alone) }), "a seed cannot be reached"));
+            foreach (var (seed, reason) in outbound.ListUnusableSeeds())
+                causes.Add(($"seed {NameOf(seed)} is never dialled, because {reason}", "the address of a seed is never dialled"));
+        }
+
+        causes.RemoveAll(cause => cause.Text is null);
+        conditions.Report(
+            ConditionKind.PeerUnreachable, causes.Count > 0 ? string.Join("; ", causes.Select(cause => cause.Text)) : null,
+            string.Join("; ", causes.Select(cause => cause.Public).Distinct(StringComparer.Ordinal)));
     }
 
     /// <summary>
@@ -152,17 +166,9 @@ internal sealed class PeerConditions(
         var (name, time) = (NameOf(peer.Name), context.Time.GetElapsedTime(peer.Since));
         return peer.Cause.Reason == DisconnectReason.OtherNetwork ? $"{what} {name} belongs to another network: {peer.Cause.Detail}"
             : time < MissingTimeout ? null
-            : $"{what} {name} cannot be reached for {InWords(time)}: {char.ToLowerInvariant(peer.Cause.Detail[0])}{peer.Cause.Detail[1..]}";
+            : $"{what} {name} cannot be reached for {Durations.InWords(time)}: "
+                + $"{char.ToLowerInvariant(peer.Cause.Detail[0])}{peer.Cause.Detail[1..]}";
     }
 
     private static string NameOf(DnsEndPoint peer) => Chain.HostAndPort.Format(peer.Host, peer.Port);
-
-    /// <summary>Returns a duration in the unit in which it has two digits or one, rounded down except for seconds.</summary>
-    private static string InWords(TimeSpan time) => time switch
-    {
-        { TotalSeconds: < 120 } => $"{time.TotalSeconds:0} s",
-        { TotalMinutes: < 120 } => $"{(int)time.TotalMinutes} minutes",
-        { TotalHours: < 48 } => $"{(int)time.TotalHours} hours",
-        _ => $"{(int)time.TotalDays} days",
-    };
 }

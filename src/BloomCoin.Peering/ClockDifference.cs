@@ -41,6 +41,11 @@ public sealed record ClockDifference(TimeSpan Lead, int Agreeing, int Peers)
                 > Round.CountLiars(list);
     }
 
+    /// <summary>Says how a clock stands to one that leads it by this much, as in "50 s ahead of" or "2 hours behind".</summary>
+    /// <remarks>The lead is rounded first, because a reading of two hours can lack a few milliseconds.</remarks>
+    public static string InWords(TimeSpan lead) =>
+        $"{Durations.InWords(TimeSpan.FromSeconds(Math.Round(lead.Duration().TotalSeconds)))} {(lead.Ticks < 0 ? "ahead of" : "behind")}";
+
     /// <summary>Of the connections with one key, keeps the one whose clock differs least.</summary>
     private static IEnumerable<PeerLead> OneForEachKey(IEnumerable<PeerLead> peers) => peers.GroupBy(peer => peer.Key)
         .SelectMany(same => same.Key is null ? same : same.OrderBy(peer => peer.Lead.Duration()).Take(1));

@@ -62,7 +62,7 @@ public enum ConditionKind
     ProcessorSlow = 7,
 
     /// <summary>A silo's calls to the silo of the chain are slow, although no silo reports a slow processor.</summary>
-    /// <remarks>Check the network between the two silos that the message names.</remarks>
+    /// <remarks>Check the network between the two silos that the message names, and the load of their machines.</remarks>
     // Tests: SlowPartsTests.
     SiloLinkSlow = 8,
 
@@ -75,14 +75,15 @@ public enum ConditionKind
     SignerUnavailable = 9,
 
     /// <summary>
-    /// The clock of this machine is ahead of or behind the peers' clocks. A sealer seals nothing while it is ahead of its trusted peers,
-    /// and for a minute after a jump ahead.
+    /// A silo's clock differs from those of its peers, of the other silos or of the database server. A sealer seals nothing while it is
+    /// ahead of its trusted peers, or of both the database and the other silos, and for a minute after a jump ahead.
     /// </summary>
     /// <remarks>
-    /// Run <c>timedatectl set-ntp true</c>. If a block with a future date is already final, wait until that date, or revert the block:
+    /// Run <c>timedatectl set-ntp true</c> on the machine whose clock is wrong. If a silo has joined with an error of over a minute,
+    /// restart it afterwards. If a block with a future date is already final, wait until that date, or revert the block:
     /// <see href="docs/recovery.md#when-too-few-sealers-are-left">repair with <c>--parent</c></see>, naming the previous block.
     /// </remarks>
-    // Tests: WrongClockTests, JumpingClockTests.
+    // Tests: WrongClockTests, JumpingClockTests, SiloClocksTests, SiloClockTests.
     ClockDiffers = 10,
 
     /// <summary>
@@ -131,8 +132,8 @@ public enum ConditionKind
     DefinitionOutdated = 15,
 
     /// <summary>
-    /// A configured peer or seed cannot be reached, or belongs to another network. Or this node keeps refusing an address, or an
-    /// operator's ban may keep out a missing node.
+    /// A configured peer or seed cannot be reached, or belongs to another network, or a seed's address is never dialled. Or this node keeps
+    /// refusing a balancer or a private address, or an operator's ban may keep out a missing node.
     /// </summary>
     /// <remarks>
     /// Correct the address, start the peer, open the firewall, or do what the message says. Test with <c>bloom connect HOST</c>.
@@ -303,8 +304,8 @@ public enum ConditionKind
 
     /// <summary>The cluster has had no gateway for 30 s.</summary>
     /// <remarks>
-    /// Start a gateway. On Kubernetes, run <c>kubectl scale deployment/gateway --replicas 1</c>, because the autoscaler does not scale up
-    /// from 0.
+    /// Start a gateway. On Kubernetes, run <c>kubectl --context CONTEXT --namespace bloomcoin scale deployment/gateway --replicas 1</c>,
+    /// because the autoscaler does not scale up from 0.
     /// </remarks>
     // Tests: NoGatewayTests.
     NoGateway = 41,
@@ -380,6 +381,12 @@ public static class ConditionKinds
     /// a limitation.
     /// </summary>
     public static bool PreventsWork(this ConditionKind kind) => kind <= ConditionKind.TipHeld;
+
+    /// <summary>Returns whether a condition only delays the node, and can come and go with the load.</summary>
+    public static bool IsSlowness(this ConditionKind kind) => kind
+        is ConditionKind.DatabaseSlow or ConditionKind.ProcessorSlow or ConditionKind.SiloLinkSlow or ConditionKind.DiskSlow
+        or ConditionKind.PeerSlow or ConditionKind.SealerLate or ConditionKind.VotesSplit or ConditionKind.GatewaySaturated
+        or ConditionKind.MempoolSaturated;
 
     /// <summary>
     /// Returns whether a condition concerns the whole node, whichever silo has noticed it. The others concern the silo and its machine.

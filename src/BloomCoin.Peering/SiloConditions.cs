@@ -19,7 +19,7 @@ public sealed class SiloConditions(TimeProvider time)
         ConditionKind.ProcessorSlow, ConditionKind.SiloLinkSlow,
     ];
 
-    private readonly ConcurrentDictionary<ConditionKind, SiloCondition> _active = new(), _fromPeers = new();
+    private readonly ConcurrentDictionary<ConditionKind, SiloCondition> _active = new(), _fromCluster = new(), _fromPeers = new();
     private volatile ConditionKind[] _elsewhere = [];
 
     /// <summary>Whether a part of this node is slow, on any silo. A peer's answer can then be late without the peer's fault.</summary>
@@ -27,7 +27,7 @@ public sealed class SiloConditions(TimeProvider time)
 
     /// <summary>The conditions that hold now, the most serious first.</summary>
     public IReadOnlyList<SiloCondition> Active =>
-        [.. _active.Values.UnionBy(_fromPeers.Values, condition => condition.Kind).OrderBy(condition => condition.Kind)];
+        [.. _active.Values.Concat(_fromCluster.Values).Concat(_fromPeers.Values).DistinctBy(one => one.Kind).OrderBy(one => one.Kind)];
 
     /// <summary>Reports whether a condition holds. Call it as often as convenient: only a change has an effect.</summary>
     /// <param name="kind">The condition.</param>
@@ -35,7 +35,11 @@ public sealed class SiloConditions(TimeProvider time)
     /// One sentence without secrets that names the cause and what to do; null if the condition does not hold. Everybody who reaches the HTTP port can read it, except
     /// those about the database and that of <see cref="ConditionKind.PeerUnreachable"/>, which contain addresses.
     /// </param>
-    public void Report(ConditionKind kind, string? text) => Update(_active, kind, text);
+    /// <param name="publicText">The cause without addresses, for a kind that has several causes.</param>
+    public void Report(ConditionKind kind, string? text, string? publicText = null) => Update(_active, kind, text, publicText);
+
+    /// <summary>Reports what the other silos and the database show of a condition, as <see cref="ReportFromPeers"/> does.</summary>
+    public void ReportFromCluster(ConditionKind kind, string? text) => Update(_fromCluster, kind, text);
 
     /// <summary>
     /// Reports what the connections of peers show of a condition that the chain can show too. Neither report ends the other, and the text
@@ -49,11 +53,13 @@ public sealed class SiloConditions(TimeProvider time)
     /// <summary>Returns whether a condition holds on any silo of the node.</summary>
     public bool HoldsInNode(ConditionKind kind) => _active.ContainsKey(kind) || _elsewhere.Contains(kind);
 
-    private void Update(ConcurrentDictionary<ConditionKind, SiloCondition> active, ConditionKind kind, string? text)
+    private void Update(
+        ConcurrentDictionary<ConditionKind, SiloCondition> active, ConditionKind kind, string? text, string? publicText = null)
     {
         if (text is null) active.TryRemove(kind, out _);
         else active.AddOrUpdate(
-            kind, _ => new SiloCondition(kind, Line(text), time.GetUtcNow()), (_, before) => before with { Text = Line(text) });
+            kind, _ => new SiloCondition(kind, Line(text), time.GetUtcNow(), publicText),
+            (_, before) => before with { Text = Line(text), PublicText = publicText });
     }
 
     private static string Line(string text) => new string([.. text.Take(MaxLength).Select(letter => char.IsControl(letter) ? ' ' : letter)]).Trim();
@@ -63,4 +69,5 @@ public sealed class SiloConditions(TimeProvider time)
 /// <param name="Kind">The kind, which is also the label of the metric.</param>
 /// <param name="Text">The cause and what to do, in one sentence.</param>
 /// <param name="Since">When it began.</param>
-public sealed record SiloCondition(ConditionKind Kind, string Text, DateTimeOffset Since);
+/// <param name="PublicText">The cause for everybody; null if the kind decides what everybody reads.</param>
+public sealed record SiloCondition(ConditionKind Kind, string Text, DateTimeOffset Since, string? PublicText = null);

@@ -1,22 +1,29 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using System.Net;
 using BloomCoin.Grains.Access;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 using Orleans.Serialization;
 using Orleans.Serialization.Buffers;
+using Orleans.Serialization.Codecs;
 
 namespace BloomCoin.Grains.Tests;
 
 /// <summary>The frames of a client, cut at random places. ClientRightsTests shows that Orleans sends such frames.</summary>
 public sealed class ClientPortTests
 {
-    private const uint Request = 0x1_0000, Response = 0x2_0000, OneWay = 0x3_0000;
+    private const uint Request = 0x1_0000, Response = 0x2_0000, OneWay = 0x3_0000, HasNewPlaces = 1 << 7;
 
     private static readonly Serializer Codec =
         new ServiceCollection().AddSerializer().BuildServiceProvider().GetRequiredService<Serializer>();
 
     private static readonly GrainId Application = GrainId.Create("sys.client", "0123abcd");
     private static readonly GrainId Silo = GrainId.Create("sys.client", "hosted-127.0.0.1:11111@1");
+    private static readonly GrainId Manifest = GrainId.Create("sys.svc.manifest", "any");
+
+    /// <summary>The port of the silo, and another one. No socket is involved.</summary>
+    private static readonly IPEndPoint Own = new(IPAddress.Loopback, 30000), Other = new(IPAddress.Loopback, 30001);
 
     [Fact]
     public async Task Calls_pass_until_the_first_frame_that_no_application_sends()
@@ -25,13 +32,18 @@ public sealed class ClientPortTests
         [
             Message(Request, Silo, 5), Message(OneWay, GrainId.Create("sync", "0"), 0), Message(Request, default, 5),
             Message(Response, Application, 5), [1, 0, 0, 0, 255, 255, 255, 255],
+            [.. BitConverter.GetBytes(ClientPort.MaxHeader + 1), 0, 0, 0, 0],
+            Message(Request, GrainId.Create("sys.client", "another"), 5), Message(Request | HasNewPlaces, Application, 5),
+            Message(Request, Application, 5, Manifest, Other), Message(Request, Application, 5, Manifest),
+            Message(Request, Application, 5, GrainId.Create("sys.svc.any", "any"), Own), Message(Request, Application, 5, Application),
+            Message(Request, Application, 5, GrainId.Create("peer", new string('k', ClientPort.MaxName + 1))),
         ];
         for (var seed = 0; seed < 200; seed++)
         {
             var random = new Random(seed);
             var calls = Enumerable.Range(0, random.Next(6))
-                .Select(i => Message(i % 2 == 0 ? Request : OneWay, Application, random.Next(200)));
-            byte[][] honest = [Preamble(Application), .. calls];
+                .Select(i => Message(i % 2 == 0 ? Request : OneWay, Application, random.Next(200), silo: Own));
+            byte[][] honest = [Preamble(Application), Message(Request, Application, 5, Manifest, Own), .. calls];
 
             await Receive(honest, random);
             await Assert.ThrowsAsync<InvalidDataException>(() => Receive([.. honest, forged[seed % forged.Length]], random));
@@ -45,11 +57,39 @@ public sealed class ClientPortTests
         await Assert.ThrowsAsync<InvalidDataException>(() => Receive(["GET / HTTP/1.1"u8.ToArray()], new Random(1)));
     }
 
+    [Fact]
+    public async Task Calls_of_ever_new_grains_are_read_at_a_limited_rate_and_delay_no_call_of_a_known_grain()
+    {
+        var time = new FakeTimeProvider();
+        var names = new NamedGrains(time);
+        byte[][] calls =
+        [
+            Preamble(Application),
+            .. Enumerable.Range(0, NamedGrains.Burst + 10)
+                .Select(key => Message(Request, Application, 5, GrainId.Create("peer", $"{key}"))),
+        ];
+        var port = Open(calls);
+        for (var next = NamedGrains.Burst; next < calls.Length; next++)
+        {
+            var reading = port.ReadAsync().AsTask();
+            Assert.False(reading.IsCompleted);
+            Assert.True(Open(calls[..2]).ReadAsync().AsTask().IsCompletedSuccessfully);
+            time.Advance(TimeSpan.FromSeconds(1.01) / NamedGrains.PerSecond);
+            var buffer = (await reading).Buffer;
+            Assert.Equal(calls[(next == NamedGrains.Burst ? 0 : next)..(next + 1)].SelectMany(call => call), buffer.ToArray());
+            port.AdvanceTo(buffer.End);
+        }
+
+        ClientPort Open(byte[][] frames) => new(
+            new Transport(PipeReader.Create(new ReadOnlySequence<byte>([.. frames.SelectMany(frame => frame)])), new Pipe().Writer),
+            Codec, Own, names);
+    }
+
     /// <summary>Consumes each frame when it is complete, as Orleans does, and expects it unchanged.</summary>
     private static async Task Receive(byte[][] frames, Random random)
     {
         var pipe = new Pipe(new PipeOptions(readerScheduler: PipeScheduler.Inline, useSynchronizationContext: false));
-        var port = new ClientPort(new Transport(pipe.Reader, pipe.Writer), Codec);
+        var port = new ClientPort(new Transport(pipe.Reader, pipe.Writer), Codec, Own, new NamedGrains(new FakeTimeProvider()));
         var pieces = new Queue<byte[]>(frames.SelectMany(frame => frame).Chunk(random.Next(1, 1 << random.Next(1, 10))));
         for (var next = 0; next < frames.Length;)
         {
@@ -68,7 +108,7 @@ public sealed class ClientPortTests
         return [.. BitConverter.GetBytes(preamble.Length), .. preamble];
     }
 
-    private static byte[] Message(uint flags, GrainId sender, int body)
+    private static byte[] Message(uint flags, GrainId sender, int body, GrainId? target = null, IPEndPoint? silo = null)
     {
         var header = new ArrayBufferWriter<byte>();
         var writer = Writer.Create(header, session: null!);
@@ -76,8 +116,27 @@ public sealed class ClientPortTests
         writer.WriteInt64(7);
         IdSpanCodec.WriteRaw(ref writer, sender.Type.Value);
         IdSpanCodec.WriteRaw(ref writer, sender.Key);
+        target ??= GrainId.Create("chain", "0");
+        IdSpanCodec.WriteRaw(ref writer, target.Value.Type.Value);
+        IdSpanCodec.WriteRaw(ref writer, target.Value.Key);
+        writer.WriteVarUInt32(0);
+        var address = silo is null ? [] : Encode(silo);
+        writer.WriteVarUInt32((uint)address.Length);
+        writer.Write(address);
         writer.Commit();
         return [.. BitConverter.GetBytes(header.WrittenCount), .. BitConverter.GetBytes(body), .. header.WrittenSpan, .. new byte[body]];
+    }
+
+    private static byte[] Encode(IPEndPoint silo)
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        var writer = Writer.Create(bytes, session: null!);
+        writer.WriteInt32(0);
+        IPAddressCodec.WriteRaw(ref writer, silo.Address);
+        writer.WriteVarUInt32((uint)silo.Port);
+        writer.WriteInt32(0);
+        writer.Commit();
+        return bytes.WrittenSpan.ToArray();
     }
 
     private sealed record Transport(PipeReader Input, PipeWriter Output) : IDuplexPipe;

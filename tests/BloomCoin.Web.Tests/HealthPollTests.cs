@@ -38,6 +38,25 @@ public sealed class HealthPollTests : HealthCheckService
     }
 
     [Fact]
+    public async Task A_slow_part_needs_an_operator_only_when_it_lasts()
+    {
+        string[] delays = ["the processor is slow"];
+        var data = new Dictionary<string, object>(StringComparer.Ordinal) { [NodeHealth.Delays] = delays };
+        var slow = new HealthReportEntry(HealthStatus.Degraded, $"{delays[0]}\n{Why}", default, null, data);
+        for (var flash = 0; flash < 2; flash++)
+        {
+            _check = slow;
+            var health = await _poll.Read(CancellationToken.None);
+            Assert.Equal([Why], health.NeedsOperator);
+            Assert.Equal(delays, health.Delays);
+            _time.Advance(HealthPoll.LongestRecovery);
+            if (flash == 0) await Count(HealthStatus.Healthy, null);
+        }
+
+        Assert.Equal([delays[0], Why], (await _poll.Read(CancellationToken.None)).NeedsOperator);
+    }
+
+    [Fact]
     public async Task A_long_sync_needs_no_operator()
     {
         await Count(HealthStatus.Degraded, null, NodeHealth.Transient);

@@ -69,7 +69,7 @@ public interface IChainClient
     /// <summary>
     /// Signs an amendment with the key of the node's sealer; the first approval proposes it. An approval cannot be withdrawn, and repeating
     /// it changes nothing. With the approvals of a quorum the network adopts the amendment, and payments wait until a quorum of its sealers
-    /// runs.
+    /// runs. A node on PostgreSQL refuses this call unless its Bloom:Cluster:LocalApprovals is false.
     /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     Task<ApprovalReport> Approve(Amendment amendment, CancellationToken cancellation = default);

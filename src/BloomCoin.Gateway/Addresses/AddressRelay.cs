@@ -306,6 +306,9 @@ internal sealed class Seeds(
     /// <summary>Returns whether a seed has resolved to an address.</summary>
     public bool Contains(NetworkAddress address) => _found.Any(seed => seed.Value.Contains(address));
 
+    /// <summary>Returns the addresses to which a seed has last resolved.</summary>
+    public IReadOnlyList<NetworkAddress> AddressesOf(DnsEndPoint seed) => _found.GetValueOrDefault(seed, []);
+
     /// <summary>Returns whether a certain seed has resolved to an address.</summary>
     public bool ResolvesTo(DnsEndPoint seed, IPEndPoint address) =>
         _found.GetValueOrDefault(seed, []).Contains(NetworkAddress.From(address));

@@ -94,6 +94,12 @@ internal sealed class Admission(GatewayContext context, IOptions<GatewayOptions>
         }
     }
 
+    /// <summary>Names an address that is refused again and again, if an operator must act; otherwise null.</summary>
+    public string? DescribeLastingRefusals() => Lasting.Describe(() =>
+    {
+        lock (_lock) return [.. _inbound.Select(slot => slot.Remote.Address)];
+    });
+
     /// <summary>Admits an inbound connection, perhaps only to the lobby; returns null if it is refused.</summary>
     public ConnectionSlot? Admit(IPEndPoint remote)
     {

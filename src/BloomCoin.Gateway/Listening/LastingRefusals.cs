@@ -20,7 +20,7 @@ internal sealed class LastingRefusals(TimeProvider time)
     private const string Proxies = $"{GatewayOptions.Section}:{nameof(GatewayOptions.TrustedProxies)}";
 
     private readonly Lock _lock = new();
-    private readonly OrderedDictionary<string, (string Rule, long First, long Last)> _refused = new(StringComparer.Ordinal);
+    private readonly OrderedDictionary<string, Refused> _refused = new(StringComparer.Ordinal);
 
     /// <summary>Records a refusal by <see cref="Admission"/>, unless it needs no operator.</summary>
     /// <param name="address">The refused address.</param>
@@ -28,19 +28,21 @@ internal sealed class LastingRefusals(TimeProvider time)
     /// <param name="isByOperator">Whether an operator has banned the address.</param>
     public void Add(IPAddress address, AdmissionRefusal refusal, bool isByOperator)
     {
-        // Banned attackers come back all the time. A private address is the operator's own machine, and may hide many peers.
-        if (refusal == AdmissionRefusal.Banned && !isByOperator && IsPrivate(address))
+        // The rules refuse strangers all the time. A private address is the operator's own machine, and may hide many peers.
+        if (!IsPrivate(address)) return;
+        if (refusal == AdmissionRefusal.Banned && !isByOperator)
         {
             Add(address, $"it is banned for its score: see bloom bans, and run bloom unban; a balancer belongs in {Proxies}");
         }
         else if (refusal == AdmissionRefusal.NetworkShare)
         {
-            Add(address, "its IP network has its share of the connections: add your own nodes to Bloom:Gateway:Trusted, "
-                + $"or a balancer to {Proxies}");
+            Add(
+                address, $"its IP network has its share of the connections: add a balancer to {Proxies}, or the address of your own nodes "
+                + "to Bloom:Gateway:Trusted", isForCapacity: true);
         }
         else if (refusal == AdmissionRefusal.Full)
         {
-            Add(address, "all places are taken: raise Bloom:Gateway:MaxConnections, or add a gateway");
+            Add(address, "all places are taken: raise Bloom:Gateway:MaxConnections, or add a gateway", isForCapacity: true);
         }
     }
 
@@ -64,11 +66,26 @@ internal sealed class LastingRefusals(TimeProvider time)
     }
 
     /// <summary>Names the address that has been refused for longest, with the rule and the remedy; null if no refusal lasts.</summary>
-    public string? Describe()
+    /// <param name="listConnected">Returns the address of each inbound connection.</param>
+    /// <remarks>
+    /// A lack of places counts only for an address that has several connections, as a balancer does. A single node that finds no place
+    /// dials another one, or reports the missing peer itself.
+    /// </remarks>
+    public string? Describe(Func<IPAddress[]> listConnected)
     {
-        using var locked = _lock.EnterScope();
-        var lasting = _refused.Where(one => IsRecent(one.Value.Last) && time.GetElapsedTime(one.Value.First, one.Value.Last) >= Lasting)
-            .OrderBy(one => one.Value.First).ToList();
+        List<KeyValuePair<string, Refused>> lasting;
+        lock (_lock)
+        {
+            lasting = [.. _refused.Where(one => IsRecent(one.Value.Last) && time.GetElapsedTime(one.Value.First, one.Value.Last) >= Lasting)
+                .OrderBy(one => one.Value.First)];
+        }
+
+        if (lasting.Exists(one => one.Value.IsForCapacity))
+        {
+            var connected = listConnected().ToLookup(PeerAddress.AccountOf, StringComparer.Ordinal);
+            lasting.RemoveAll(one => one.Value.IsForCapacity && !connected[one.Key].Skip(1).Any());
+        }
+
         if (lasting.Count == 0) return null;
         var others = lasting.Count > 1 ? $" (and {lasting.Count - 1} more)" : "";
         return $"this node keeps refusing {lasting[0].Key}{others}, because {lasting[0].Value.Rule}";
@@ -79,12 +96,14 @@ internal sealed class LastingRefusals(TimeProvider time)
 
     private bool IsRecent(long timestamp) => time.GetElapsedTime(timestamp) < Forgotten;
 
-    private void Add(IPAddress address, string rule)
+    private void Add(IPAddress address, string rule, bool isForCapacity = false)
     {
         var (account, now) = (PeerAddress.AccountOf(address), time.GetTimestamp());
         using var locked = _lock.EnterScope();
         var first = _refused.Remove(account, out var before) && IsRecent(before.Last) ? before.First : now;
-        _refused.Add(account, (rule, first, now));
+        _refused.Add(account, new Refused(rule, isForCapacity, first, now));
         if (_refused.Count > Limit) _refused.RemoveAt(0);
     }
+
+    private readonly record struct Refused(string Rule, bool IsForCapacity, long First, long Last);
 }

@@ -85,6 +85,13 @@ internal sealed partial class OutboundPeers
     public PeerSession? FindSession(DnsEndPoint seed) => _sessions.KnownEstablished
         .FirstOrDefault(session => session is { Outbound: true, IsFeeler: false } && Seeds.ResolvesTo(seed, session.Connection.Remote));
 
+    /// <summary>Returns the seeds of which no address is ever dialled, each with the reason.</summary>
+    public IEnumerable<(DnsEndPoint Seed, string Reason)> ListUnusableSeeds() =>
+        from seed in Seeds.Others
+        let found = Seeds.AddressesOf(seed)
+        where found.Count > 0 && !found.Any(address => Routability.IsUsable(address, _allowsPrivate))
+        select (seed, ExplainUnusable(found[0]));
+
     /// <summary>Runs until the gateway stops and the connections have ended.</summary>
     public async Task Run(CancellationToken stopping)
     {
@@ -207,9 +214,7 @@ internal sealed partial class OutboundPeers
         foreach (var seed in seeds.Where(seed => !Routability.IsUsable(seed, _allowsPrivate) && !_unusableSeeds.Contains(seed)))
         {
             _unusableSeeds.Add(seed);
-            SeedUnusable(_context.Log, seed.ToEndPoint(), Routability.IsUsable(seed, allowPrivate: true)
-                ? "it is private, and Bloom:Gateway:AllowPrivateAddresses is false"
-                : "it is reserved, as for examples in documentation");
+            SeedUnusable(_context.Log, seed.ToEndPoint(), ExplainUnusable(seed));
         }
 
         return !seeds.Any(_dials.Contains) && seeds.Where(seed => Routability.IsUsable(seed, _allowsPrivate))
@@ -227,6 +232,10 @@ internal sealed partial class OutboundPeers
             if (found.Find(address => Seeds.ResolvesTo(seed, address)) is { } next) _dials.Begin(next, OutboundKind.AwaitedSeed, stopping);
         }
     }
+
+    private static string ExplainUnusable(NetworkAddress address) => Routability.IsUsable(address, allowPrivate: true)
+        ? "it is private, and Bloom:Gateway:AllowPrivateAddresses is false"
+        : "it is reserved, as for examples in documentation";
 
     [LoggerMessage(3065, LogLevel.Warning, "The seed at {Address} is never dialled: {Reason}")]
     private static partial void SeedUnusable(ILogger log, IPEndPoint address, string reason);

@@ -1,36 +1,53 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using System.Net;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Serialization;
 using Orleans.Serialization.Buffers;
+using Orleans.Serialization.Codecs;
 
 namespace BloomCoin.Grains.Access;
 
-/// <summary>Closes a connection to the client port when the client speaks in the name of a silo or of a grain.</summary>
+/// <summary>Lets a client call only in its own name, and only grains or this silo's list of grain types.</summary>
 /// <remarks>
-/// Orleans believes the sender that a message names, and does not tell a call filter through which port the message came. So this class
-/// reads the beginning of each frame before Orleans does. A connection begins with a length and a preamble. Each message then has the
-/// lengths of its header and body, and the header begins with 4 bytes of flags, 8 bytes of an id, and the sender.
+/// Orleans believes the header of a message before any call filter runs: it dials the silo that the header names and remembers that silo
+/// for good, and it queues messages for other clients. Nor does it tell a filter through which port a message came. So this class reads
+/// the beginning of each frame before Orleans does, and closes the connection for any other frame. A connection begins with a length and a
+/// preamble. Each message then has the lengths of its header and body. The header has 4 bytes of flags, 8 bytes of an id, the sender, the
+/// target, their silos, and optional fields.
 /// </remarks>
 public sealed class ClientPort : PipeReader, IDuplexPipe
 {
+    /// <summary>The longest header in bytes, which has the token and the trace, and the longest type or key in it.</summary>
+    public const int MaxHeader = 32 << 10, MaxName = 512;
+
     /// <summary>Orleans' own limit, in bytes.</summary>
     private const int MaxPreamble = 1024;
 
     /// <summary>The bits of the flags with the direction of a message, and their values for calls.</summary>
     private const uint Direction = 0xF_0000, Request = 0x1_0000, OneWay = 0x3_0000;
 
+    /// <summary>The flags of optional fields. New places of grains would go into the silo's cache, with any silo's address.</summary>
+    private const uint HasInterface = 1 << 6, HasNewPlaces = 1 << 7, HasTimeToLive = 1 << 8;
+
+    /// <summary>The only service of a silo that Orleans' client calls: the list of grain types.</summary>
+    private static readonly GrainType Manifest = SystemTargetGrainId.CreateGrainType("manifest");
+
     private readonly PipeReader _input;
     private readonly Serializer _serializer;
+    private readonly IPEndPoint _own;
+    private readonly NamedGrains _names;
     private ReadOnlySequence<byte> _buffer;
-    private bool _hasPreamble;
+
+    /// <summary>The client; null until the preamble is complete.</summary>
+    private GrainId? _client;
 
     /// <summary>The length of the checked frames at the start of the buffer.</summary>
     private long _checked;
 
-    internal ClientPort(IDuplexPipe transport, Serializer serializer) =>
-        (_input, Output, _serializer) = (transport.Input, transport.Output, serializer);
+    internal ClientPort(IDuplexPipe transport, Serializer serializer, IPEndPoint own, NamedGrains names) =>
+        (_input, Output, _serializer, _own, _names) = (transport.Input, transport.Output, serializer, own, names);
 
     public PipeReader Input => this;
 
@@ -39,7 +56,10 @@ public sealed class ClientPort : PipeReader, IDuplexPipe
     /// <summary>Adds the check to the connections of clients. Call it after TLS was added.</summary>
     public static void Guard(IConnectionBuilder connections) => connections.Use(next => connection =>
     {
-        connection.Transport = new ClientPort(connection.Transport, connections.ApplicationServices.GetRequiredService<Serializer>());
+        var services = connections.ApplicationServices;
+        connection.Transport = new ClientPort(
+            connection.Transport, services.GetRequiredService<Serializer>(),
+            services.GetRequiredService<ILocalSiloDetails>().GatewayAddress.Endpoint, services.GetRequiredService<NamedGrains>());
         return next(connection);
     });
 
@@ -49,9 +69,13 @@ public sealed class ClientPort : PipeReader, IDuplexPipe
         {
             var result = await _input.ReadAsync(cancellationToken);
             _buffer = result.Buffer;
-            _hasPreamble = _hasPreamble || CheckPreamble();
-            if (_hasPreamble) CheckMessages();
-            if (_hasPreamble || result.IsCompleted || result.IsCanceled) return result;
+            if (CheckFrames() is { } admitted)
+            {
+                await admitted.WaitAsync(cancellationToken);
+                return new ReadResult(_buffer.Slice(0, _checked), result.IsCanceled, isCompleted: false);
+            }
+
+            if (_client is not null || result.IsCompleted || result.IsCanceled) return result;
             _input.AdvanceTo(_buffer.Start, _buffer.End);   // Orleans would consume the length of an incomplete preamble
         }
     }
@@ -73,47 +97,100 @@ public sealed class ClientPort : PipeReader, IDuplexPipe
     /// <summary>Returns whether a sender is outside the silos. A silo's code that is no grain calls as a "hosted" client.</summary>
     public static bool IsApplication(GrainId sender) => sender.IsClient() && !sender.Key.AsSpan().StartsWith("hosted-"u8);
 
-    /// <summary>Returns false while the preamble is incomplete. With a silo's name in it, a client would get that silo's answers.</summary>
-    private bool CheckPreamble()
-    {
-        var frame = new SequenceReader<byte>(_buffer);
-        if (!frame.TryReadLittleEndian(out int length)) return false;
-        Require(length is > 0 and <= MaxPreamble, "does not speak Orleans' protocol, or uses TLS where the silo does not");
-        if (!frame.TryReadExact(length, out var preamble)) return false;
-        Require(_serializer.Deserialize<Preamble>(preamble) is { } hello && IsApplication(hello.Sender), "has connected as a silo");
-        _checked = frame.Consumed;
-        return true;
-    }
-
-    /// <summary>Checks the complete messages. Orleans reads no others, and refuses lengths above its limits.</summary>
-    private void CheckMessages()
+    /// <summary>Checks the complete frames, because Orleans reads no others. Stops after one that must wait.</summary>
+    /// <returns>The wait of the last checked frame; null if all complete frames are checked, and none waits.</returns>
+    private Task? CheckFrames()
     {
         var frames = new SequenceReader<byte>(_buffer);
         frames.Advance(_checked);
-        while (frames.TryReadLittleEndian(out int headerLength) && frames.TryReadLittleEndian(out int bodyLength))
+        while ((_client is null ? CheckPreamble(ref frames) : CheckMessage(ref frames)) is { } name)
         {
-            Require(headerLength > 0 && bodyLength >= 0, "has sent an invalid length");
-            if (!frames.TryReadExact(headerLength, out var header) || !frames.TryReadExact(bodyLength, out _)) return;
-            CheckHeader(header);
             _checked = frames.Consumed;
+            if (_names.Admit(name) is { IsCompleted: false } admitted) return admitted;
         }
+
+        return null;
     }
 
-    private static void CheckHeader(ReadOnlySequence<byte> bytes)
+    /// <summary>Returns the hash of the client's name; null while the preamble is incomplete.</summary>
+    /// <remarks>With a silo's name in the preamble, a client would get that silo's answers.</remarks>
+    private int? CheckPreamble(ref SequenceReader<byte> frames)
+    {
+        if (!frames.TryReadLittleEndian(out int length)) return null;
+        Require(length is > 0 and <= MaxPreamble, "does not speak Orleans' protocol, or uses TLS where the silo does not");
+        if (!frames.TryReadExact(length, out var preamble)) return null;
+        var client = _serializer.Deserialize<Preamble>(preamble)?.Sender ?? default;
+        Require(IsApplication(client), "has connected as a silo");
+        _client = client;
+        var name = default(HashCode);
+        Add(ref name, client.Key);
+        return name.ToHashCode();
+    }
+
+    /// <summary>Returns the hash of the names in a message; null while it is incomplete. Orleans refuses a body above its limit.</summary>
+    private int? CheckMessage(ref SequenceReader<byte> frames)
+    {
+        if (!frames.TryReadLittleEndian(out int headerLength) || !frames.TryReadLittleEndian(out int bodyLength)) return null;
+        Require(headerLength is > 0 and <= MaxHeader && bodyLength >= 0, "has sent an invalid length");
+        return frames.TryReadExact(headerLength, out var header) && frames.TryReadExact(bodyLength, out _) ? CheckHeader(header) : null;
+    }
+
+    private int CheckHeader(ReadOnlySequence<byte> bytes)
     {
         var header = Reader.Create(bytes, session: null!);
+        var flags = header.ReadUInt32();
 
         // The node asks clients nothing, so an answer could only stand in for that of a silo.
-        Require((header.ReadUInt32() & Direction) is Request or OneWay, "has sent an answer instead of a call");
+        Require((flags & Direction) is Request or OneWay, "has sent an answer instead of a call");
+        Require((flags & HasNewPlaces) == 0, "has named the silo of a grain");
         header.ReadInt64();
         var sender = new GrainId(new GrainType(IdSpanCodec.ReadRaw(ref header)), IdSpanCodec.ReadRaw(ref header));
-        Require(IsApplication(sender), "has called in the name of a silo");
+        Require(sender == _client, "has called in the name of a silo or of another client");
+        var target = new GrainId(new GrainType(IdSpanCodec.ReadRaw(ref header)), IdSpanCodec.ReadRaw(ref header));
+        Require(!target.IsClient(), "has called a client");
+        Require(header.ReadVarUInt32() == 0, "has named a silo as its own");
+        var silo = header.ReadBytes(header.ReadVarUInt32() is var length and <= MaxName ? length : throw Refusal("has sent a long name"));
+
+        // Orleans ignores the silo of a call to a grain.
+        Require(
+            !target.IsSystemTarget() || (target.Type == Manifest && IsThisSilo(silo)),
+            "has called a service of a silo, or reaches this silo at another address than the silo's own");
+
+        var name = default(HashCode);
+        name.AddBytes(silo);
+        Add(ref name, sender.Type.Value);
+        Add(ref name, target.Type.Value);
+        Add(ref name, target.Key);
+        if ((flags & HasTimeToLive) != 0) header.ReadInt32();
+        if ((flags & HasInterface) != 0) Add(ref name, IdSpanCodec.ReadRaw(ref header));
+        return name.ToHashCode();
+    }
+
+    /// <summary>Returns whether Orleans takes an address for this silo's port.</summary>
+    /// <param name="encoded">A hash, an IP address, a port and a generation.</param>
+    private bool IsThisSilo(byte[] encoded)
+    {
+        if (encoded.Length == 0) return false;
+        var silo = Reader.Create(encoded, session: null!);
+        silo.ReadInt32();
+        var (address, port, generation) = (IPAddressCodec.ReadRaw(ref silo), silo.ReadVarUInt32(), silo.ReadInt32());
+        return port == _own.Port && (address.Equals(_own.Address) || (IPAddress.IsLoopback(address) && generation == 0));
+    }
+
+    /// <remarks>The client also sends a hash of each name, and Orleans caches a name again for each such hash.</remarks>
+    private static void Add(ref HashCode name, IdSpan part)
+    {
+        Require(part.AsSpan().Length <= MaxName, "has sent a long name");
+        name.AddBytes(part.AsSpan());
+        name.Add(part.GetHashCode());
     }
 
     private static void Require(bool condition, string fault)
     {
-        if (!condition) throw new InvalidDataException($"the client {fault}");
+        if (!condition) throw Refusal(fault);
     }
+
+    private static InvalidDataException Refusal(string fault) => new($"the client {fault}");
 
     /// <summary>The part of Orleans' internal ConnectionPreamble that names the client.</summary>
     [GenerateSerializer, Alias("client.preamble.v1")]

@@ -27,7 +27,8 @@ public sealed class LocalApprovals(MinerSettings miner)
         RequestContext.Remove(SignatureKey);   // or it would travel on with the grain's own calls
         return miner.Key is not { } key || SignatureCheck.Verifies(key.Address, amendment.GetSignedBytes(), signature)
             ? null
-            : "the request must go to the loopback address of a compute silo (Bloom:Cluster:LocalApprovals): "
-                + "run bloom on that silo's machine or in its container, or use kubectl port-forward deployment/compute 8080";
+            : "the request must go over HTTP to the loopback address of a compute silo (Bloom:Cluster:LocalApprovals): "
+                + "run bloom on that silo's machine or in its container, or use "
+                + "kubectl --context CONTEXT --namespace bloomcoin port-forward deployment/compute 8080";
     }
 }

@@ -15,6 +15,6 @@ internal sealed class ConditionsGrain(ISiloStatusOracle silos, TimeProvider time
     internal static NodeReport Exchange(LiveReports<SiloReport> live, SiloReport report)
     {
         live.Record(report.Silo, report);
-        return new NodeReport([.. live.Reports], live.IsSettled);
+        return new NodeReport([.. live.Aged.Select(silo => silo.Report with { Clock = silo.Report.Clock + silo.Age })], live.IsSettled);
     }
 }

@@ -17,7 +17,9 @@ internal sealed class GatewaysWatch(ISiloStatusOracle silos, ISiloMetadataCache 
 
     private void Check()
     {
-        var hasGateway = silos.GetApproximateSiloStatuses(onlyActive: true).Keys.Any(silo => metadata.HasRole(silo, SiloRoles.Gateway));
+        // A silo of unknown roles may be a gateway. Orleans does not ask a silo for its roles if that silo's clock is far behind.
+        var hasGateway = silos.GetApproximateSiloStatuses(onlyActive: true).Keys
+            .Any(silo => metadata.RolesOf(silo)?.HasFlag(SiloRoles.Gateway) != false);
         _since = hasGateway ? null : _since ?? time.GetTimestamp();
         conditions.Report(ConditionKind.NoGateway, _since is { } since && time.GetElapsedTime(since) >= Restart
             ? "the cluster has no gateway, so it has no peers: start a silo with Bloom:Roles=Gateway"

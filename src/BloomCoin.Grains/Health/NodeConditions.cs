@@ -18,6 +18,7 @@ public sealed class NodeConditions : BackgroundService
 
     private readonly SiloConditions _own;
     private readonly LostSilos _lost;
+    private readonly SiloClocks? _clocks;
     private readonly ILocalSiloDetails _silo;
     private readonly ISiloStatusOracle _silos;
     private readonly IGrainFactory _grains;
@@ -31,8 +32,9 @@ public sealed class NodeConditions : BackgroundService
 
     public NodeConditions(
         SiloConditions own, LostSilos lost, ILocalSiloDetails silo, ISiloStatusOracle silos, IGrainFactory grains, IMeterFactory meters,
-        TimeProvider time, ILogger<NodeConditions> log)
+        TimeProvider time, ILogger<NodeConditions> log, SiloClocks? clocks = null)
     {
+        _clocks = clocks;
         (_own, _lost, _silo, _silos, _grains, _time, _log) = (own, lost, silo, silos, grains, time, log);
         meters.CreateBloomMeter().CreateObservableGauge(
             "bloom.node.condition",
@@ -72,19 +74,22 @@ public sealed class NodeConditions : BackgroundService
 
     private async Task Exchange(CancellationToken stopping)
     {
+        var asked = _time.GetTimestamp();
         if (_silos.GetApproximateSiloStatuses(onlyActive: true).Count < 2)
         {
             _others = [];   // a node of one silo has nobody to ask
+            _clocks?.NoteSilos([], asked);
             return;
         }
 
         try
         {
-            var own = Report() with { Absent = _lost.Share() };
+            var own = Report() with { Absent = _lost.Share(), Clock = _time.GetUtcNow() };
             var node = await _grains.GetGrain<IConditionsGrain>(IConditionsGrain.Key).Report(own).WaitAsync(Period, _time, stopping);
             var others = node.Silos.Where(silo => !silo.Silo.Equals(_silo.SiloAddress));
             _others = [.. node.IsSettled ? others : others.UnionBy(_others, silo => silo.Silo)];
             _lost.Follow(own, others);
+            _clocks?.NoteSilos(others.Select(silo => silo.Clock).OfType<DateTimeOffset>(), asked);
         }
         catch (Exception exception)
         {
@@ -92,15 +97,17 @@ public sealed class NodeConditions : BackgroundService
         }
     }
 
-    private SiloReport Report() =>
-        new(_silo.SiloAddress, _silo.Name, [.. _own.Active.Select(condition => new ReportedCondition((int)condition.Kind, condition.Text))]);
+    private SiloReport Report() => new(
+        _silo.SiloAddress, _silo.Name,
+        [.. _own.Active.Select(one => new ReportedCondition((int)one.Kind, one.Text) { PublicText = one.PublicText })]);
 }
 
 /// <summary>A condition that holds on one or more silos of the node.</summary>
 /// <param name="Kind">The kind.</param>
 /// <param name="Text">The cause and what to do, in one line. Begins with the names of the silos if the condition concerns only some of them.</param>
 /// <param name="IsHere">Whether it holds on this silo.</param>
-public sealed record NodeCondition(ConditionKind Kind, string Text, bool IsHere)
+/// <param name="PublicCause">What the silo has given as the cause for everybody, if anything.</param>
+public sealed record NodeCondition(ConditionKind Kind, string Text, bool IsHere, string? PublicCause = null)
 {
     private const string AskWithToken = "bloom status says more with the node's token";
 
@@ -109,7 +116,7 @@ public sealed record NodeCondition(ConditionKind Kind, string Text, bool IsHere)
     /// </summary>
     public string PublicText => Kind switch
     {
-        ConditionKind.PeerUnreachable => "a peer cannot be reached, or is banned; bloom status names it with the node's token",
+        ConditionKind.PeerUnreachable => $"{PublicCause ?? "a peer cannot be reached, or is refused"}; {AskWithToken}",
         ConditionKind.PeerSlow => "the link to a peer is slow, or that peer's machine; bloom status names the peer with the node's token",
         ConditionKind.SignerUnavailable => $"the signer of the node's key is unavailable; {AskWithToken}",
         ConditionKind.NodeIdTwice => $"two running nodes have one node ID; {AskWithToken}",
@@ -131,11 +138,11 @@ public sealed record NodeCondition(ConditionKind Kind, string Text, bool IsHere)
     [
         .. from silo in others.Prepend(here)
            from condition in silo.Conditions
-           group silo by ((ConditionKind)condition.Kind, condition.Text) into same
-           let kind = same.Key.Item1
+           group silo by (Kind: (ConditionKind)condition.Kind, condition.Text, condition.PublicText) into same
+           let kind = same.Key.Kind
            let isOfAll = kind.ConcernsNode() || same.Count() > others.Count
            let text = isOfAll ? same.Key.Text : $"{string.Join(", ", same.Select(silo => silo.Name).Order(StringComparer.Ordinal))}: {same.Key.Text}"
            orderby kind, text
-           select new NodeCondition(kind, text, same.Contains(here)),
+           select new NodeCondition(kind, text, same.Contains(here), same.Key.PublicText),
     ];
 }

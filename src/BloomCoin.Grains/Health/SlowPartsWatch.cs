@@ -11,6 +11,9 @@ public sealed class SlowPartsWatch(
     DelayWatch delays, SlowLimits limits, LocalChain local, ISiloStatusOracle silos, IGrainFactory grains, SiloConditions conditions,
     TimeProvider time) : BackgroundService
 {
+    /// <summary>The most calls for one sample. A slow link delays all of them, but a busy processor or grain only some.</summary>
+    private const int Calls = 5;
+
     private readonly SustainedDelay _link = new(limits.Answer, SustainedDelay.Indirect, time);
 
     /// <summary>The name of the chain's silo while the link to it is slow; otherwise null.</summary>
@@ -42,8 +45,8 @@ public sealed class SlowPartsWatch(
         }
 
         conditions.Report(ConditionKind.SiloLinkSlow, _link.Usual is { } usual
-            ? $"the link to {_slowSilo ?? "the silo of the chain"} is slow: each call takes {SustainedDelay.InWords(usual)}. Check the "
-                + "network between the silos"
+            ? $"the link to {_slowSilo ?? "the silo of the chain"} is slow, or a machine at its ends: each call takes "
+                + $"{SustainedDelay.InWords(usual)}. Check the load of both machines, and the network between them"
             : null);
     }
 
@@ -56,9 +59,15 @@ public sealed class SlowPartsWatch(
             return;
         }
 
-        var (chain, start) = (grains.GetGrain<IChainGrain>(0), time.GetTimestamp());
-        await chain.GetTip();
-        _link.Add(time.GetElapsedTime(start), delays.OwnDelay);
+        var (chain, quickest, begun) = (grains.GetGrain<IChainGrain>(0), TimeSpan.MaxValue, time.GetTimestamp());
+        for (var call = 0; call < Calls && quickest >= limits.Answer && time.GetElapsedTime(begun) < DelayWatch.Period; call++)
+        {
+            var start = time.GetTimestamp();
+            await chain.GetTip();
+            quickest = TimeSpan.FromTicks(Math.Min(quickest.Ticks, time.GetElapsedTime(start).Ticks));
+        }
+
+        _link.Add(quickest, delays.OwnDelay);
         _slowSilo = _link.Usual is null ? null : _slowSilo ?? await FindSiloName(chain);
     }
 

@@ -16,6 +16,9 @@ internal sealed class LiveReports<TReport>(Func<SiloAddress, bool> isDead, TimeP
 
     public IEnumerable<TReport> Reports => _silos.Values.Select(silo => silo.Report);
 
+    /// <summary>The reports, each with the time since it has arrived.</summary>
+    public IEnumerable<(TReport Report, TimeSpan Age)> Aged => _silos.Values.Select(silo => (silo.Report, time.GetElapsedTime(silo.Heard)));
+
     /// <summary>True once every live silo has had the time to report.</summary>
     public bool IsSettled => time.GetElapsedTime(_born) >= Forgotten;
 

@@ -88,9 +88,7 @@ internal sealed class ChainWatch(
             IsRunning = key => votes.IsRunning(key) || HasSealedLately(chain.End, key),
         };
         conditions.Report(ConditionKind.SealerKeyTwice, report.DescribeEvidence(votes.Evidence.Recent) ?? Keys.Describe());
-        var tipTime = chain.Stored.Best.Timestamp;
-        conditions.Report(ConditionKind.ClockDiffers,
-            Own is null ? null : SealerClock.Describe(votes.Gate.FindClockJump(tipTime)) ?? SealerClock.DescribeLag(tipTime, now));
+        conditions.Report(ConditionKind.ClockDiffers, Own is null ? null : DescribeClock(votes.Gate, chain.Stored.Best.Timestamp, now));
         conditions.Report(ConditionKind.SealerNotVoting, report.DescribeAbsent(votes.Turnout));
         conditions.Report(ConditionKind.SealerLate, report.DescribeLate(votes.Turnout));
         conditions.Report(ConditionKind.SealerNotConnected, report.DescribeUnconnected(votes.Gate.Attendance.FindUnconnected()));
@@ -101,6 +99,10 @@ internal sealed class ChainWatch(
         conditions.Report(ConditionKind.ParentNeeded, report.DescribeParent(votes.Turnout, isStalled: Pace?.State == PaceState.Stalled));
         ReportKnownNodes(parameters.Definition!, votes, chain.Stored.Best.Id);
     }
+
+    private static string? DescribeClock(SealGate gate, uint tipTime, DateTimeOffset now) =>
+        gate.Clocks is { StopsSealer: true } clocks && clocks.Describe() is { } fault ? $"{fault}. The node seals nothing meanwhile"
+        : SealerClock.Describe(gate.FindClockJump(tipTime)) ?? SealerClock.DescribeLag(tipTime, now);
 
     private async Task ReportWait(ChainWriter chain, ChainVotes votes)
     {

@@ -20,6 +20,9 @@ internal static class BlockDemand
     {
         if (network.IdleTime is not { } idle || hasPayments || end.Approved is not null || !IsFinal(network, end)) return TimeSpan.Zero;
         var left = DateTimeOffset.FromUnixTimeSeconds(end.Timestamp + GetInterval(network, end, idle)) - now;
+
+        // A block that is long overdue at a start can mean a clock that is ahead, and no other sealer would refuse its date.
+        if (end is { IsClockNew: true, IsBlockRequested: false } && left < -SealerClock.Probation) return SealerClock.Probation;
         return left > TimeSpan.Zero ? left : TimeSpan.Zero;
     }
 

@@ -10,12 +10,16 @@ internal sealed class SealerClock(TimeProvider time)
     public static readonly TimeSpan Probation = TimeSpan.FromMinutes(1);
 
     private readonly Lock _lock = new();
+    private readonly long _started = time.GetTimestamp();
 
     /// <summary>The last reading that was believed.</summary>
     private (DateTimeOffset Shown, long At) _believed = (time.GetUtcNow(), time.GetTimestamp());
 
     /// <summary>How far the clock is from that reading, and since when; null while it agrees with it.</summary>
     private (TimeSpan Lead, long Since)? _jump;
+
+    /// <summary>Whether the clock has been watched for less than the probation. A machine can start with a wrong date.</summary>
+    public bool IsNew => time.GetElapsedTime(_started) < Probation;
 
     /// <summary>Says why the node does not seal; null without a jump.</summary>
     public static string? Describe(TimeSpan? jump) => jump is not { } lead ? null : FormattableString.Invariant(

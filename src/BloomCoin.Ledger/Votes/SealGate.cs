@@ -5,6 +5,7 @@ using BloomCoin.Chain.Finality;
 using BloomCoin.Keys;
 using BloomCoin.Ledger.Blocks;
 using BloomCoin.Ledger.Sealing;
+using BloomCoin.Peering;
 
 namespace BloomCoin.Ledger.Votes;
 
@@ -30,6 +31,12 @@ internal sealed class SealGate(
     /// <summary>Changes only with a step, because a step tells the miners of a new <see cref="Summary"/>.</summary>
     private volatile bool _isSignerDown;
 
+    /// <summary>What <see cref="Clocks"/> has said in the last step.</summary>
+    private volatile bool _isAheadOfCluster;
+
+    /// <summary>See <see cref="ChainEnd.IsClockNew"/>. Changes only with a step too.</summary>
+    private volatile bool _isClockNew;
+
     /// <summary>Whether a quorum has voted for a block above the tip. Changes only with a step too.</summary>
     private volatile bool _isOvertaken;
 
@@ -41,6 +48,9 @@ internal sealed class SealGate(
     /// <summary>The external signer of the key; null if there is none.</summary>
     public ExternalSigner? Signer { get; init; }
 
+    /// <summary>The clocks of the cluster; null on SQLite.</summary>
+    public SiloClocks? Clocks { get; set; }
+
     /// <summary>The news of peers in the last step.</summary>
     public PeerNews News => _news;
 
@@ -48,7 +58,8 @@ internal sealed class SealGate(
     public BlockId? Stop => _next.Stop;
 
     /// <summary>What miners must hear of at once when it changes.</summary>
-    public (SealWait?, bool, NextBlock, Hash256[]?) Summary => (FindHold(), _news.IsBlockRequested, _next, Attendance.Absent);
+    public (SealWait?, bool, NextBlock, Hash256[]?, bool) Summary =>
+        (FindHold(), _news.IsBlockRequested, _next, Attendance.Absent, _isClockNew);
 
     /// <summary>Takes over what a stored step has decided.</summary>
     public void Follow(PeerNews news, NextBlock next, NetworkDefinition network, FinalityStep step)
@@ -59,6 +70,8 @@ internal sealed class SealGate(
         if (step.Wanted != _lacking.Block) _lacking = (step.Wanted, time.GetTimestamp());
         _isOvertaken = step.Wanted?.Height >= height && time.GetElapsedTime(_lacking.Since) < LongestCatchUp;
         (_news, _next, _isSignerDown) = (news, next, Signer?.Fault is not null);
+        _isAheadOfCluster = Clocks?.StopsSealer == true;
+        _isClockNew = _clock.IsNew && step.Tip.Height > 0 && network.SealersAt(height) is [var only] && only == key;
     }
 
     /// <summary>Returns how far the clock has jumped ahead, for which the node does not seal; null if it has not.</summary>
@@ -77,6 +90,7 @@ internal sealed class SealGate(
             IsSealingHeld = hold is not null,
             Hold = hold,
             IsBlockRequested = _news.IsBlockRequested,
+            IsClockNew = _isClockNew,
             IsStopped = next.Stop is not null,
             Approved = next.Approved,
             Round = next.Round,
@@ -108,7 +122,7 @@ internal sealed class SealGate(
         finality.IsUnsettled ? SealWait.Store
         : _isSignerDown ? SealWait.Signer
         : !MayUseKey() || !voter.Follows(parameters.Definition!) ? SealWait.Recovery
-        : _news.IsClockAhead ? SealWait.Clock
+        : _news.IsClockAhead || _isAheadOfCluster ? SealWait.Clock
         : _news.IsBehind || _isOvertaken ? SealWait.Sync
         : !_next.HasRoom ? SealWait.Amendment
         : null;

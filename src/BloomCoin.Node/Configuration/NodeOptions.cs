@@ -136,7 +136,7 @@ public sealed class ClusterOptions
     /// Whether the sealer approves an amendment only on an HTTP request to the loopback address of a compute silo, so that
     /// <see href="docs/security.md#a-stolen-gateway">a stolen gateway</see> cannot ask for an approval.
     /// </summary>
-    /// <value>By default true on a silo with only the role Compute.</value>
+    /// <value>By default true on PostgreSQL.</value>
     [Description("true or false")]
     public bool? LocalApprovals { get; init; }
 

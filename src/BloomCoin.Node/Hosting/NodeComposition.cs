@@ -91,7 +91,7 @@ internal sealed class NodeComposition(
             var shared = SharedSettings.In(configuration, parameters, key.Key?.Address);
             SiloSetup.Configure(
                 silo, _node.Roles, _cluster, previousGeneration, tls, parameters, storage, mining.Settings.Key?.Address, shared);
-            ClientAccess.Configure(silo, _node.Roles, _cluster, _http);
+            ClientAccess.Configure(silo, configuration.Bind<StorageOptions>(StorageOptions.Section), _cluster, _http);
             silo.AddIncomingGrainCallFilter<ClientQueries>();
             if (_http.Dashboard || storage.DataDirectory is null)
                 SiloSetup.AddDashboard(silo, timesCalls: _http.Dashboard, showsLog: builder.Environment.IsDevelopment());
@@ -108,6 +108,8 @@ internal sealed class NodeComposition(
             .AddHostedService<DatabaseWatch>();
         if (storage.DataDirectory is not null)
             services.AddHostedService(provider => ActivatorUtilities.CreateInstance<DiskErrorWatch>(provider, storage));
+        else
+            services.AddSingleton<SiloClocks>().AddHostedService(all => ActivatorUtilities.CreateInstance<ClockWatch>(all, storage));
         if (restored is not null) services.AddSingleton(restored).AddHostedService<RestoreWatch>();
         if (_node.SlowAfterMs == 0) return;
         services.AddSingleton(new SlowLimits(TimeSpan.FromMilliseconds(_node.SlowAfterMs))).AddSingleton(storage.Commits)

@@ -9,6 +9,9 @@ public static class NodeHealth
     /// <summary>The key under which a check has the reasons for operators, if they contain more than everybody may see. One reason per line, as in the description.</summary>
     public const string ForOperators = "operators";
 
+    /// <summary>The key under which a check repeats those lines of its description that only name a delay, as an array.</summary>
+    public const string Delays = "delays";
+
     /// <summary>The tag of a check whose faults usually end without an operator.</summary>
     public const string Transient = "transient";
 

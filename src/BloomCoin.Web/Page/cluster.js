@@ -147,6 +147,15 @@ function siloCard(silo, peers) {
 }
 
 /**
+ * Says why a gateway has more Peer grains than peers, or fewer. A grain outlives its connection by some minutes.
+ * @param {Silo} silo
+ */
+function explainPeerGrains({ grains, peers }) {
+  const surplus = peers === undefined ? 0 : (grains?.Peer ?? 0) - peers;
+  return surplus > 0 ? ` (${number(surplus)} not connected)` : surplus < 0 ? ` (${number(-surplus)} have none yet)` : "";
+}
+
+/**
  * @param {Silo} silo
  * @param {string} kind
  */
@@ -154,7 +163,8 @@ function grainChip(silo, kind) {
   const count = silo.grains?.[kind] ?? 0, isMain = MainGrains.includes(kind);
   if (count === 0 && !(kind === "Peer" && silo.peers)) return undefined;   // a peer that only stays connected has no grain yet
   const hasArrived = !isMain && Date.now() - (known.get(silo.name)?.arrivals.get(kind) ?? 0) < ArrivalShown;
-  const label = isMain || count > 1 ? `${kind} ${number(count)}` : kind, href = pageOf(silo, kind);
+  const reason = kind === "Peer" && silo.is_gateway ? explainPeerGrains(silo) : "";
+  const label = isMain || count > 1 ? `${kind} ${number(count)}${reason}` : kind, href = pageOf(silo, kind);
   return make("li", { className: isMain ? "main" : hasArrived ? "arrived" : undefined, "data-grain": kind },
     href ? make("a", { href }, label) : label);
 }

@@ -25,7 +25,12 @@ export async function show() {
 // An id belongs to a key: to the address before it, or else to the key of this browser's wallet.
 async function showOrder(wanted, failure) {
   const [, named, typed = wanted] = /^\p{Cf}*(?:0x)?((?:[0-9a-f]\p{Cf}*){64})\s+(.+)$/iu.exec(wanted) ?? [];
-  if (!isSecureContext || ![400, 404].includes(failure.status)) throw failure;
+  if (![400, 404].includes(failure.status) || (!isSecureContext && !named)) throw failure;
+  if (!isSecureContext) {   // the look-up needs the browser's SHA-256
+    throw Object.assign(new Error("Your browser can look up an order only on pages of this machine and on pages with HTTPS. "
+      + "Open this page as http://localhost or over HTTPS, or run bloom order."), { status: 400 });
+  }
+
   const own = (await load())?.address, payer = named ? visible(named).toLowerCase() : own;
   if (!payer) throw failure;
 
@@ -38,7 +43,7 @@ async function showOrder(wanted, failure) {
     isBehind = whole.isBehind;
   }
 
-  const unknown = new Error(`This node knows no payment of that key with the id ${typed}.`);
+  const unknown = new Error(`This node knows no payment of that key with the id ${typed}. Capital and small letters differ in an id.`);
   throw named ? Object.assign(unknown, { status: 404, isBehind }) : failure;
 }
 

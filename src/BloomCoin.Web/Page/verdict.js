@@ -5,7 +5,7 @@ import { on, showStatus } from "./live.js";
 import { duration } from "./values.js";
 
 /**
- * @typedef {{ reasons: string[], recovering?: string[], needs_operator?: string[] }} Health
+ * @typedef {{ reasons: string[], recovering?: string[], needs_operator?: string[], delays?: string[] }} Health
  * @typedef {{ state: "loading" | "healthy" | "slow" | "recovering" | "operator", title: string, detail: string }} Verdict
  */
 
@@ -107,6 +107,7 @@ function judge(needsOperator, isStale) {
     return { state: "loading", title: "Loading", detail: "Asking the node for its state." };
 
   const delay = isStale ? `The node takes long to answer. ${age}`
+    : health?.delays?.length ? `${health.delays[0].replace(/^the /, "The ")}.`
     : isLate ? "The node takes long to answer."
     : silent ? `${silent} takes long to answer.`
     : state?.pace?.state === "stalled" ? describeWork() : undefined;

@@ -222,15 +222,47 @@ public sealed class PeerConditionsTests : IAsyncDisposable
     }
 
     [Fact]
-    public void An_address_that_is_refused_again_and_again_is_named_with_the_rule_and_the_remedy()
+    public async Task A_seed_that_is_never_dialled_is_named_with_the_reason()
+    {
+        var seed = ReservedPorts.TakeEndPoint();
+        var conditions = Make(new GatewayOptions { Seeds = [seed], AllowPrivateAddresses = false });
+        await Eventually.True("the seed is resolved", () => !_gateway.Book.Heard.IsEmpty);
+        _gateway.Time.Advance(PeerConditions.MissingTimeout);
+        conditions.Beat();
+        Assert.Equal(
+            $"seed {seed} is never dialled, because it is private, and Bloom:Gateway:AllowPrivateAddresses is false",
+            TextOf(ConditionKind.PeerUnreachable));
+        await Connect("127.1.0.1", lead: 0);
+        conditions.Beat();
+        Assert.Empty(_conditions.Active);
+    }
+
+    [Theory, InlineData("10.0.0.{0}:1"), InlineData("8.1.2.{0}:1"), InlineData("8.1.2.3:{0}")]   // no socket is involved
+    public void Strangers_that_the_share_of_their_network_keeps_out_need_no_operator(string pattern)
     {
         var conditions = Make();
-        for (var host = 1; host <= 40; host++) _gateway.Admission.Admit(IPEndPoint.Parse($"10.0.0.{host}:1"))?.Establish();
+        for (var attempt = 0; attempt < 2; attempt++)
+        {
+            for (var number = 1; number <= 40; number++)
+                _gateway.Admission.Admit(IPEndPoint.Parse(pattern.Replace("{0}", $"{number}", StringComparison.Ordinal)))?.Establish();
+            _gateway.Time.Advance(LastingRefusals.Lasting);
+        }
+
+        conditions.Beat();
+        Assert.InRange(_gateway.Admission.Connections, 1, 39);
+        Assert.Empty(_conditions.Active);
+    }
+
+    [Fact]
+    public void A_balancer_that_is_refused_again_and_again_is_named_with_the_rule_and_the_remedy()
+    {
+        var conditions = Make();
+        for (var port = 1; port <= 40; port++) _gateway.Admission.Admit(IPEndPoint.Parse($"10.0.0.33:{port}"))?.Establish();
         _gateway.Time.Advance(LastingRefusals.Lasting);
         conditions.Beat();
         Assert.Empty(_conditions.Active);
 
-        _gateway.Admission.Admit(IPEndPoint.Parse("10.0.0.33:2"))?.Dispose();
+        _gateway.Admission.Admit(IPEndPoint.Parse("10.0.0.33:41"))?.Dispose();
         conditions.Beat();
         Assert.Matches(
             "^this node keeps refusing 10.0.0.33, because .* share .*Bloom:Gateway:Trusted", TextOf(ConditionKind.PeerUnreachable));

@@ -36,6 +36,15 @@ public sealed class BlockDemandTests
             TimeSpan.FromSeconds(left), BlockDemand.UntilDue(network, end, hasPayments: false, DateTimeOffset.FromUnixTimeSeconds(110)));
     }
 
+    [Theory, InlineData(7200, false, 60), InlineData(7200, true, 0), InlineData(90, false, 0)]
+    public void A_new_clock_dates_no_idle_block_that_is_long_overdue(int age, bool hasPayments, int left)
+    {
+        var end = new ChainEnd(new ChainTip(default, 9, default), 100, 0, []) { FinalHeight = 9, IsClockNew = true };
+        var (network, now) = (Network with { IdleTime = IdleTime, Quorum = 2 }, DateTimeOffset.FromUnixTimeSeconds(100 + age));
+        Assert.Equal(left, BlockDemand.UntilNext(network, end, hasPayments, now).TotalSeconds);
+        Assert.Equal(TimeSpan.Zero, BlockDemand.UntilNext(network, end with { IsClockNew = false }, hasPayments, now));
+    }
+
     [Theory, InlineData(0, 60), InlineData(1, 4), InlineData(2, 8), InlineData(4, 32), InlineData(5, 60), InlineData(5000, 60)]
     public void A_block_that_is_not_final_makes_the_next_one_due_ever_later_up_to_the_idle_time(int open, int seconds)
     {

@@ -24,6 +24,19 @@ public sealed class JumpingClockTests
         Assert.Null(await node.Read(ConditionKind.ClockDiffers));
     }
 
+    [Theory, InlineData("a", true), InlineData("ab", false)]
+    public async Task The_clock_of_an_only_sealer_is_new_for_a_minute_after_each_start(string sealers, bool isNew)
+    {
+        await using var node = await VotingScene.Start(sealers, quorum: sealers.Length);
+        await node.Seal(node.Make(node.Genesis, "a")[0]);
+        await node.Restart();
+        Assert.Equal(isNew, node.Writer.End.IsClockNew);
+
+        node.Time.Advance(SealerClock.Probation);
+        await node.Writer.Settle();
+        Assert.False(node.Writer.End.IsClockNew);
+    }
+
     [Fact]
     public async Task A_clock_that_keeps_its_new_time_for_a_minute_is_believed()
     {

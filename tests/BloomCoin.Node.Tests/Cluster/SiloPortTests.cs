@@ -8,6 +8,8 @@ using BloomCoin.Abstractions.Gateways;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Node.Hosting;
 using BloomCoin.Node.Tests.Processes;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Npgsql;
 
 namespace BloomCoin.Node.Tests.Cluster;
@@ -22,6 +24,8 @@ public sealed class SiloPortTests(PostgreSqlServer server) : IDisposable
     private readonly NodeLines _lines = new();
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly X509Certificate2 _certificate = SiloTls.CreateCertificate();
+
+    private ServiceProvider? _logging;
 
     /// <summary>The address of the listener.</summary>
     private SiloAddress Other => field ??= Listen();
@@ -44,10 +48,9 @@ public sealed class SiloPortTests(PostgreSqlServer server) : IDisposable
         await AssertDialsNoStranger(node);
 
         await ListOther(store.Database!, Joining);
-        await using var client = await ConnectedClient.To(node.Ports.ClientAddress);
         Assert.False(await IsGreetedWhenDialled());
         await using var source = NpgsqlDataSource.Create(store.Database!);
-        await new ClusterMembers(source, Id, TimeProvider.System).Add(Other, _certificate, default);
+        await Members(source).Add(Other, _certificate, default);
         await Eventually.True("the member is greeted", IsGreetedWhenDialled);
 
         async Task<bool> IsGreetedWhenDialled()
@@ -55,7 +58,7 @@ public sealed class SiloPortTests(PostgreSqlServer server) : IDisposable
             // Orleans pauses after a failed dial.
             await Eventually.True("the silo dials", () =>
             {
-                CallOther(client).Ignore();
+                CallOther(GrainsOf(node)).Ignore();
                 return _listener.Pending();
             });
             using var socket = await _listener.AcceptSocketAsync();
@@ -82,9 +85,9 @@ public sealed class SiloPortTests(PostgreSqlServer server) : IDisposable
         Assert.DoesNotContain(_lines.Traces, trace => trace.Contains("SslStream", StringComparison.Ordinal));
 
         await using var source = NpgsqlDataSource.Create(database);
-        await new ClusterMembers(source, "another cluster", TimeProvider.System).Add(Other, _certificate, default);
+        await Members(source, "another cluster").Add(Other, _certificate, default);
         Assert.False(await Greets(node, Showing(_certificate)));
-        await new ClusterMembers(source, Id, TimeProvider.System).Add(Other, _certificate, default);
+        await Members(source).Add(Other, _certificate, default);
         Assert.True(await Greets(node, Showing(_certificate)));
         await ListOther(database, Dead);
         await Eventually.True("the dead silo is refused", async () => !await Greets(node, Showing(_certificate)));
@@ -106,7 +109,7 @@ public sealed class SiloPortTests(PostgreSqlServer server) : IDisposable
         var database = await server.CreateDatabase();
         await (await ChainStorage.OpenPostgreSql(database)).DisposeAsync();
         await using var source = NpgsqlDataSource.Create(database);
-        var members = new ClusterMembers(source, Id, TimeProvider.System);
+        var members = Members(source);
         using var abandoned = SiloTls.CreateCertificate();
         await members.Add(SiloAddress.New(IPAddress.Loopback, 1, 1), abandoned, default);
         await members.Add(Other, _certificate, default);
@@ -122,10 +125,35 @@ public sealed class SiloPortTests(PostgreSqlServer server) : IDisposable
         await Sql.Run(database, "DROP TABLE OrleansMembershipCertificate");
         Assert.True(await members.HasCertificate(_certificate) && await members.HasAddress(Other.Endpoint));
         Assert.False(await members.HasCertificate(abandoned));
+        await _lines.Await("[1075] The list of silos cannot be read from the database");
+    }
+
+    [Fact, Trait("Needs", "PostgreSQL")]
+    public async Task Silos_that_start_together_may_delete_the_same_certificate_whatever_the_default_isolation_is()
+    {
+        var database = await server.CreateDatabase();
+        await (await ChainStorage.OpenPostgreSql(database)).DisposeAsync();
+        var strict = new NpgsqlConnectionStringBuilder(database) { Options = @"-c default_transaction_isolation=repeatable\ read" };
+        await using var source = NpgsqlDataSource.Create(strict);
+        await Members(source).Add(Other, _certificate, default);
+        await Sql.Run(database, "UPDATE OrleansMembershipCertificate SET StoredOn = now() - interval '1 hour'");
+
+        await using var rival = await source.OpenConnectionAsync();
+        await using var transaction = await rival.BeginTransactionAsync();
+        await using var delete = new NpgsqlCommand("DELETE FROM OrleansMembershipCertificate", rival);
+        await delete.ExecuteNonQueryAsync();
+        var adding = Members(source).Add(Other, _certificate, default);
+        await Eventually.True("the silo waits for the row", async () =>
+            await Sql.Run(database, "SELECT 1 FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'") is 1);
+        await transaction.CommitAsync();
+        await adding;
+
+        Assert.True(await Members(source).HasCertificate(_certificate));
     }
 
     public void Dispose()
     {
+        _logging?.Dispose();
         _listener.Dispose();
         _certificate.Dispose();
         _lines.Dispose();
@@ -163,6 +191,16 @@ public sealed class SiloPortTests(PostgreSqlServer server) : IDisposable
         }
     }
 
+    private static IGrainFactory GrainsOf(HostedNode node) => node.Services.GetRequiredService<IGrainFactory>();
+
+    private ClusterMembers Members(NpgsqlDataSource source, string cluster = Id)
+    {
+        var services = new ServiceCollection().AddLogging();
+        _lines.AddTo(services);
+        _logging ??= services.BuildServiceProvider();
+        return new ClusterMembers(source, cluster, TimeProvider.System, _logging.GetRequiredService<ILogger<ClusterMembers>>());
+    }
+
     private Task<HostedNode> Start(NodeStore store) => HostedNode.Start(new NodeSettings(store) { Services = _lines.AddTo });
 
     private SiloAddress Listen()
@@ -176,17 +214,24 @@ public sealed class SiloPortTests(PostgreSqlServer server) : IDisposable
         VALUES ('{Id}', '127.0.0.1', {Other.Endpoint.Port}, {Other.Generation}, 'other', 'here', {status}, 0, NULL, now(), now())
         """);
 
-    /// <summary>Calls a service of the silo at the listener, which the client's gateway would pass on.</summary>
-    private async Task CallOther(ConnectedClient client)
+    /// <summary>Calls a service of the silo at the listener.</summary>
+    private async Task CallOther(IGrainFactory grains)
     {
         var service = SystemTargetGrainId.Create(SystemTargetGrainId.CreateGrainType("any"), Other);
-        await client.Grains.GetGrain<IGatewayService>(service.GrainId).RequestHeaders(Guid.Empty, 0, 1);
+        await grains.GetGrain<IGatewayService>(service.GrainId).RequestHeaders(Guid.Empty, 0, 1);
     }
 
     private async Task AssertDialsNoStranger(HostedNode node)
     {
-        await using var client = await ConnectedClient.To(node.Ports.ClientAddress);
-        var refusal = await Assert.ThrowsAnyAsync<OrleansException>(() => CallOther(client));
+        // A client's call ends its connection before Orleans sees the address, which Orleans would remember for good.
+        await using (var client = await ConnectedClient.To(node.Ports.ClientAddress))
+        {
+            CallOther(client.Grains).Ignore();
+            await Eventually.True("the client is refused", () =>
+                _lines.Traces.Any(trace => trace.Contains("the client has called a service of a silo", StringComparison.Ordinal)));
+        }
+
+        var refusal = await Assert.ThrowsAnyAsync<OrleansException>(() => CallOther(GrainsOf(node)));
 
         Assert.False(_listener.Pending());
         Assert.True($"{refusal}".Contains($"{Other.Endpoint} is no silo of this cluster", StringComparison.Ordinal), $"{refusal}");

@@ -22,7 +22,7 @@ public sealed class LocalApprovalsTests(PostgreSqlServer server)
     {
         using var files = new OwnNetwork(sealers: 1, change: plain => plain with { Quorum = 1 });
         using var store = NodeStore.PostgreSql(await server.CreateDatabase());
-        await using HostedNode first = await Start("Compute"), second = await Start("Compute"), gateway = await Start("Gateway");
+        await using HostedNode first = await Start("All"), second = await Start("Compute"), gateway = await Start("Gateway");
         var network = gateway.Services.GetRequiredService<ChainParameters>();
         var grain = gateway.Services.GetRequiredService<IGrainFactory>().GetGrain<IAmendmentGrain>(0);
 

@@ -1,3 +1,4 @@
+using BloomCoin.Abstractions;
 using BloomCoin.Grains.Health;
 using BloomCoin.Node.Hosting;
 using BloomCoin.Peering;
@@ -25,6 +26,19 @@ public sealed class ConditionsCheckTests
         var result = ConditionsCheck.Judge([new NodeCondition(ConditionKind.PeerUnreachable, "peer 203.0.113.5:8333 cannot be reached", true)]);
         Assert.DoesNotContain("203", result.Description, StringComparison.Ordinal);
         Assert.Equal("peer 203.0.113.5:8333 cannot be reached", result.Data[NodeHealth.ForOperators]);
+    }
+
+    [Fact]
+    public void Everybody_sees_the_cause_of_a_missing_peer_and_which_conditions_are_only_delays()
+    {
+        ReportedCondition[] conditions =
+        [
+            new((int)ConditionKind.SiloLinkSlow, "slow"),
+            new((int)ConditionKind.PeerUnreachable, "seed 203.0.113.5") { PublicText = "a seed cannot be reached" },
+        ];
+        var result = ConditionsCheck.Judge(NodeCondition.Merge(new SiloReport(SiloAddress.Zero, "a", conditions), []));
+        Assert.Equal("slow\na seed cannot be reached; bloom status says more with the node's token", result.Description);
+        Assert.Equal(["slow"], (string[])result.Data[NodeHealth.Delays]);
     }
 
     [Fact]

@@ -22,6 +22,8 @@ public sealed class ScriptedViewTests
         await Shows("starting", 6, "Slow", "No figures have arrived yet");
         await Shows("healthy", 6, "Healthy", "Payments are becoming final");
         var place = await Read(page, "document.getElementById('flow').offsetTop");
+        await Expect(page.Locator("[data-silo=gateway-3] [data-grain=Peer]")).ToHaveTextAsync("Peer 123 (22 not connected)");
+        await Shows("busy", 2, "Slow", "The processor is slow");
         await Shows("slow", 6, "Slow", "The figures are");
         await Shows("failover", 2, "Recovering", "compute-1 has left the cluster");
         Assert.Equal(place, await Read(page, "document.getElementById('flow').offsetTop"));

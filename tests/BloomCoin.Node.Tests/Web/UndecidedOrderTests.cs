@@ -113,6 +113,10 @@ public sealed class UndecidedOrderTests(ShopNode shop) : IDisposable
         await laptop.Shows("#order .ticket", id);
         await stranger.Page.GotoAsync(Browser.At(shop.Node, $"/search?q={_owner.Address}+{id}").AbsoluteUri);
         await stranger.Shows(".failure", "knows no payment of that key");
+        await stranger.Shows(".failure", "Capital and small letters differ");
+        await stranger.Page.AddInitScriptAsync("Object.defineProperty(window, 'isSecureContext', { value: false })");
+        await stranger.Page.ReloadAsync();
+        await stranger.Shows(".failure", "over HTTPS, or run bloom order");
     }
 
     [Fact]

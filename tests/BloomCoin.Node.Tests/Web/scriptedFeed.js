@@ -85,10 +85,13 @@
 
   function sendHealth() {
     const { scene } = feed, chain = { PhaseHeight: 140, Reputation: 150, ChainSegment: 1, Chain: 1, Mempool: 1, Miner: 1, Sync: 1 };
-    const reasons = scene === "stalled" ? [Waits] : scene === "slow" || scene === "failover" ? [NoChain] : [];
-    send("health", { reasons, recovering: scene === "failover" ? reasons : [], needs_operator: scene === "stalled" ? reasons : [] });
+    const delays = scene === "busy" ? ["the processor is slow"] : [];
+    const reasons = scene === "stalled" ? [Waits] : scene === "slow" || scene === "failover" ? [NoChain] : delays;
+    const recovering = scene === "failover" ? reasons : [];
+    send("health", { reasons, delays, recovering, needs_operator: scene === "stalled" ? reasons : [] });
     const gateways = list(3, i => ({
-      name: `gateway-${i + 1}`, is_gateway: true, grains: { Peer: 101, PhaseMerge: 2 }, peers: 101, phases: 96, sent: 17e5, bandwidth: 2e7,
+      name: `gateway-${i + 1}`, is_gateway: true, grains: { Peer: 101 + 11 * i, PhaseMerge: 2 }, peers: 101,
+      phases: 96, sent: 17e5, bandwidth: 2e7,
     }));
     const compute = list(2, i => ({ name: `compute-${i + 1}`, is_gateway: false, grains: chain }));
     const lost = scene === "failover" || scene === "healed" || feed.hasLoss ? [compute[0].name] : [];

@@ -1,6 +1,5 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
-using BloomCoin.Grains;
 using BloomCoin.Grains.Access;
 using BloomCoin.Node.Configuration;
 using BloomCoin.Web.Access;
@@ -11,20 +10,22 @@ namespace BloomCoin.Node.Hosting;
 internal static class ClientAccess
 {
     /// <summary>Adds the checks. Call it after TLS was added.</summary>
-    public static void Configure(ISiloBuilder silo, SiloRoles roles, ClusterOptions cluster, HttpOptions http)
+    public static void Configure(ISiloBuilder silo, StorageOptions storage, ClusterOptions cluster, HttpOptions http)
     {
         silo.Services.AddSingleton<IIncomingGrainCallFilter>(services => services.GetRequiredService<ClientNetwork>());
         silo.Services.AddSingleton<IIncomingGrainCallFilter>(services => new ClientRights(
             cluster.ClientRights, services.GetRequiredService<ChainParameters>(), TokensOf(http),
             services.GetRequiredService<ILogger<ClientRights>>()));
+        silo.Services.AddSingleton<NamedGrains>();
         silo.Configure<Orleans.Configuration.SiloConnectionOptions>(ports => ports.ConfigureGatewayInboundConnection(ClientPort.Guard));
-        if (!ApprovesLocally(roles, cluster)) return;
+        if (!ApprovesLocally(storage, cluster)) return;
         silo.Services.AddSingleton<LocalApprovals>();
         silo.Services.AddSingleton(services => new LocalOperator(services.GetRequiredService<LocalApprovals>().Vouch));
     }
 
-    /// <remarks>A silo with both roles has the key and faces the peers, so the check would protect nothing there.</remarks>
-    public static bool ApprovesLocally(SiloRoles roles, ClusterOptions cluster) => cluster.LocalApprovals ?? roles == SiloRoles.Compute;
+    /// <remarks>On PostgreSQL a gateway can join at any time, whatever the roles of this silo are.</remarks>
+    public static bool ApprovesLocally(StorageOptions storage, ClusterOptions cluster) =>
+        cluster.LocalApprovals ?? storage.Provider != StorageProvider.Sqlite;
 
     /// <summary>Returns whether the node has a token, although a client needs none.</summary>
     public static bool BypassesTokens(ClusterOptions cluster, HttpOptions http) =>

@@ -1,6 +1,8 @@
+using System.Data;
 using System.Data.Common;
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
+using BloomCoin.Peering;
 using Npgsql;
 
 namespace BloomCoin.Node.Hosting;
@@ -10,7 +12,7 @@ namespace BloomCoin.Node.Hosting;
 /// Each question reads the database, because a silo may just have started or died. While the database does not answer, the last list
 /// counts, so that silos can still reconnect.
 /// </remarks>
-internal sealed class ClusterMembers(DbDataSource database, string clusterId, TimeProvider time)
+internal sealed partial class ClusterMembers(DbDataSource database, string clusterId, TimeProvider time, ILogger<ClusterMembers> log)
 {
     /// <summary>Whether the certificate c counts: its silo is not dead (status 6), or has started recently and has yet to join.</summary>
     private const string Counts = """
@@ -35,6 +37,7 @@ internal sealed class ClusterMembers(DbDataSource database, string clusterId, Ti
     private static readonly TimeSpan KnownTimeout = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
+    private readonly OncePerMinute _failures = new(time);
     private volatile Listing _last = new([], []);
     private Task _reading = Task.CompletedTask;
     private Task? _next;
@@ -42,13 +45,18 @@ internal sealed class ClusterMembers(DbDataSource database, string clusterId, Ti
     /// <summary>Stores the certificate of a silo that starts, and deletes those that no longer count.</summary>
     public async Task Add(SiloAddress silo, X509Certificate2 certificate, CancellationToken cancellation)
     {
-        await using var command = database.CreateCommand(Insert);
+        // Silos that start together delete the same rows, which fails at a stricter default level of the database.
+        await using var connection = await database.OpenConnectionAsync(cancellation);
+        await using var transaction = await connection.BeginTransactionAsync(IsolationLevel.ReadCommitted, cancellation);
+        await using var command = connection.CreateCommand();
+        command.CommandText = Insert;
         command.Parameters.AddRange(new NpgsqlParameter[]
         {
             new("id", clusterId), new("address", silo.Endpoint.Address.ToString()), new("port", silo.Endpoint.Port),
             new("generation", silo.Generation), new("certificate", certificate.RawData),
         });
         await command.ExecuteNonQueryAsync(cancellation);
+        await transaction.CommitAsync(cancellation);
     }
 
     public Task<bool> HasAddress(EndPoint address) => Has(listing => listing.Addresses.Contains(address));
@@ -70,7 +78,18 @@ internal sealed class ClusterMembers(DbDataSource database, string clusterId, Ti
     {
         await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
         lock (_lock) (_reading, _next) = (_next!, null);
+        try
+        {
+            _last = await Read();
+        }
+        catch (Exception failure)
+        {
+            if (_failures.TryTake()) LogNotRead(log, failure.Message);
+        }
+    }
 
+    private async Task<Listing> Read()
+    {
         await using var query = database.CreateCommand(Select);
         query.Parameters.Add(new NpgsqlParameter("id", clusterId));
         await using var rows = await query.ExecuteReaderAsync();
@@ -78,8 +97,12 @@ internal sealed class ClusterMembers(DbDataSource database, string clusterId, Ti
         while (await rows.ReadAsync()) listing.Addresses.Add(new IPEndPoint(IPAddress.Parse(rows.GetString(0)), rows.GetInt32(1)));
         await rows.NextResultAsync();
         while (await rows.ReadAsync()) listing.Certificates.Add(await rows.GetFieldValueAsync<byte[]>(0));
-        _last = listing;
+        return listing;
     }
+
+    [LoggerMessage(1075, LogLevel.Warning, "The list of silos cannot be read from the database, so this silo refuses those that have "
+        + "started since its last reading: {Reason}. Logged once a minute")]
+    private static partial void LogNotRead(ILogger log, string reason);
 
     private sealed record Listing(HashSet<EndPoint> Addresses, List<byte[]> Certificates);
 }

@@ -11,12 +11,12 @@ namespace BloomCoin.Node.Hosting;
 internal sealed class MemberDialer(IConnectionFactory sockets, ClusterMembers? members) : IConnectionFactory
 {
     /// <summary>Wraps the factory of Orleans, whose key is internal. A silo has no other one.</summary>
-    public static void AddTo(IServiceCollection services, ClusterMembers? members)
+    public static void AddTo(IServiceCollection services)
     {
         var own = services.Single(service => service.ServiceType == typeof(IConnectionFactory));
         services.Remove(own);
         services.AddKeyedSingleton<IConnectionFactory>(own.ServiceKey, (provider, key) =>
-            new MemberDialer((IConnectionFactory)own.KeyedImplementationFactory!(provider, key), members));
+            new MemberDialer((IConnectionFactory)own.KeyedImplementationFactory!(provider, key), provider.GetService<ClusterMembers>()));
     }
 
     public async ValueTask<ConnectionContext> ConnectAsync(EndPoint endpoint, CancellationToken cancellationToken = default) =>

@@ -14,6 +14,7 @@ internal static class SharedSettings
     {
         var node = configuration.Bind<NodeOptions>(NodeOptions.Section);
         var cluster = configuration.Bind<ClusterOptions>(ClusterOptions.Section);
+        var storage = configuration.Bind<StorageOptions>(StorageOptions.Section);
         var shared = new Dictionary<string, string>(StringComparer.Ordinal)
         {
             ["Bloom:Cluster:ServiceId"] = cluster.ServiceId,
@@ -28,9 +29,9 @@ internal static class SharedSettings
 
         var gateway = configuration.Bind<GatewayOptions>(GatewayOptions.Section);
         shared["Bloom:Gateway:AllowPrivateAddresses"] = $"{gateway.AllowPrivateAddresses ?? network != ChainParameters.Mainnet}";
-        shared["Bloom:Cluster:LocalApprovals"] = $"{ClientAccess.ApprovesLocally(node.Roles, cluster)}";
+        shared["Bloom:Cluster:LocalApprovals"] = $"{ClientAccess.ApprovesLocally(storage, cluster)}";
         shared["Bloom:NodeKeyFile"] = node.NodeKeyFile is null ? "none" : $"{nodeKey}";
-        shared["Bloom:Storage:SynchronousFailover"] = $"{configuration.Bind<StorageOptions>(StorageOptions.Section).SynchronousFailover}";
+        shared["Bloom:Storage:SynchronousFailover"] = $"{storage.SynchronousFailover}";
         return shared;
     }
 }

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
@@ -11,19 +12,26 @@ namespace BloomCoin.Node.Hosting;
 
 /// <summary>Connects a silo only with those of its cluster, because such a connection can call every grain (docs/security.md).</summary>
 /// <param name="Files">The certificate that the operator has issued, if any. Clients then need one too.</param>
-/// <param name="Members">The silos of the cluster; null for a node on SQLite, which can have no second silo.</param>
-internal sealed record SiloTls(TlsIdentity? Files, ClusterMembers? Members)
+/// <param name="Database">Lists the silos of the cluster; null for a node on SQLite, which can have no second silo.</param>
+/// <param name="ClusterId">The cluster.</param>
+internal sealed record SiloTls(TlsIdentity? Files, DbDataSource? Database, string ClusterId)
 {
     private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
 
     public static SiloTls Of(TlsIdentity? files, ChainStorage storage, string clusterId) =>
-        new(files, storage.DataDirectory is null ? new ClusterMembers(storage.Orleans, clusterId, TimeProvider.System) : null);
+        new(files, storage.DataDirectory is null ? storage.Orleans : null, clusterId);
 
     public void Configure(ISiloBuilder silo, JoinFailure joining)
     {
-        MemberDialer.AddTo(silo.Services, Members);
+        if (Database is { } database)
+        {
+            silo.Services.AddSingleton(services =>
+                new ClusterMembers(database, ClusterId, TimeProvider.System, services.GetRequiredService<ILogger<ClusterMembers>>()));
+        }
+
+        MemberDialer.AddTo(silo.Services);
         if (Files is not null) UseFiles(silo, Files, joining);
-        else if (Members is not null) UseOwnKey(silo, Members);
+        else if (Database is not null) UseOwnKey(silo);
         else silo.Configure<SiloConnectionOptions>(ports => ports.ConfigureSiloInboundConnection(port => port.Use(_ => Close)));
     }
 
@@ -45,39 +53,45 @@ internal sealed record SiloTls(TlsIdentity? Files, ClusterMembers? Members)
         var tls = new TlsOptions();
         TlsPolicy.Apply(tls, files, SiloMembership.ConnectTimeout);
         joining.Observe(tls);
-        Secure(silo, tls, shown => Task.FromResult(IsForSilos(shown)), "its certificate lacks the usage serverAuth");
+        Secure(silo, tls, (_, shown) => Task.FromResult(IsForSilos(shown)), "its certificate lacks the usage serverAuth");
         silo.Configure<SiloConnectionOptions>(ports => ports.ConfigureGatewayInboundConnection(port => port.UseServerTls(tls)));
         silo.Services.AddHostedService(services => ActivatorUtilities.CreateInstance<CertificateWatch>(services, files));
     }
 
     /// <summary>The handshake proves that the other side has its certificate's key. The database says whether that is a silo's.</summary>
-    private static void UseOwnKey(ISiloBuilder silo, ClusterMembers members)
+    private static void UseOwnKey(ISiloBuilder silo)
     {
         var (own, tls) = (CreateCertificate(), new TlsOptions());
         TlsPolicy.Apply(tls, new TlsIdentity(own, Intermediates: [], Authority: []), SiloMembership.ConnectTimeout);
         tls.AllowAnyRemoteCertificate();
-        Secure(silo, tls, members.HasCertificate, "the database does not list its certificate");
+        Secure(silo, tls, (services, shown) => MembersOf(services).HasCertificate(shown), "the database does not list its certificate");
         silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(services =>
-            new OwnCertificate(own, services.GetRequiredService<ILocalSiloDetails>().SiloAddress, members));
+            new OwnCertificate(own, services.GetRequiredService<ILocalSiloDetails>().SiloAddress, MembersOf(services)));
+
+        static ClusterMembers MembersOf(IServiceProvider services) => services.GetRequiredService<ClusterMembers>();
     }
 
     /// <summary>Adds TLS in both directions, and checks the other side's certificate before Orleans sends or reads a byte.</summary>
-    private static void Secure(ISiloBuilder silo, TlsOptions tls, Func<X509Certificate2, Task<bool>> isSilo, string fault)
+    private static void Secure(ISiloBuilder silo, TlsOptions tls, Func<IServiceProvider, X509Certificate2, Task<bool>> isSilo, string fault)
     {
         silo.Configure<SiloConnectionOptions>(ports =>
         {
             ports.ConfigureSiloOutboundConnection(connections => connections.UseClientTls(tls));
-            ports.ConfigureSiloOutboundConnection(connections => connections.Use(RequireSilo));
+            ports.ConfigureSiloOutboundConnection(RequireSilo);
             ports.ConfigureSiloInboundConnection(connections => connections.UseServerTls(tls));
-            ports.ConfigureSiloInboundConnection(connections => connections.Use(RequireSilo));
+            ports.ConfigureSiloInboundConnection(RequireSilo);
         });
 
-        ConnectionDelegate RequireSilo(ConnectionDelegate next) => async connection =>
+        void RequireSilo(IConnectionBuilder connections) => connections.Use(next => async connection =>
         {
-            if (connection.Features.Get<ITlsConnectionFeature>()?.RemoteCertificate is not { } shown || !await isSilo(shown))
+            if (connection.Features.Get<ITlsConnectionFeature>()?.RemoteCertificate is not { } shown
+                || !await isSilo(connections.ApplicationServices, shown))
+            {
                 throw new AuthenticationException($"{connection.RemoteEndPoint} is no silo of this cluster: {fault}");
+            }
+
             await next(connection);
-        };
+        });
     }
 
     /// <summary>Returns false for the certificate of an application. No silo starts with one whose usage excludes serverAuth.</summary>

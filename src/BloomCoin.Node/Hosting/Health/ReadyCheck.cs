@@ -69,6 +69,10 @@ internal sealed class ConditionsCheck(NodeConditions node) : IHealthCheck
         return new HealthCheckResult(
             status,
             string.Join('\n', active.Select(condition => condition.PublicText).Distinct(StringComparer.Ordinal)),
-            data: new Dictionary<string, object>(StringComparer.Ordinal) { [NodeHealth.ForOperators] = string.Join('\n', active.Select(condition => condition.Text)) });
+            data: new Dictionary<string, object>(StringComparer.Ordinal)
+            {
+                [NodeHealth.ForOperators] = string.Join('\n', active.Select(condition => condition.Text)),
+                [NodeHealth.Delays] = active.Where(one => one.Kind.IsSlowness()).Select(one => one.PublicText).ToArray(),
+            });
     }
 }

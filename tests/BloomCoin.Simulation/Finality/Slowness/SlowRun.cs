@@ -125,7 +125,7 @@ internal sealed class SlowRun : IDisposable
         _lags.Add((Now, lacking < _finalAt.Count ? Now - _finalAt[lacking] : 0));
         foreach (var node in _nodes)
         {
-            foreach (var (kind, text, _) in node.Running?.Conditions.Active ?? [])
+            foreach (var (kind, text, _, _) in node.Running?.Conditions.Active ?? [])
             {
                 if (Now >= Recovered) _faults.Add($"{kind} stays");
                 else if (node == Slow && kind == _setting.Condition) _namedAfter ??= Now - Slowed;

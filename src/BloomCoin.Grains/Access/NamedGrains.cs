@@ -1,0 +1,30 @@
+using BloomCoin.Peering.Limits;
+
+namespace BloomCoin.Grains.Access;
+
+/// <summary>Limits the rate at which the clients of a silo connect, and call grains that none has called lately. Thread-safe.</summary>
+/// <remarks>
+/// Orleans activates a grain, and caches the names in a message, before any call filter sees the caller's token. It drops both after some
+/// minutes, so this rate bounds their memory. A client beyond the rate is not refused: the silo reads its next call later.
+/// </remarks>
+public sealed class NamedGrains(TimeProvider time)
+{
+    public const int PerSecond = 50, Burst = 1000;
+
+    /// <summary>The most names that are remembered. When there are more, all count as new again.</summary>
+    internal const int Remembered = 4096;
+
+    private readonly Lock _lock = new();
+    private readonly HashSet<int> _recent = [];
+    private readonly TokenBucket _new = new(Burst, TimeSpan.FromSeconds(Burst / PerSecond), time);
+
+    /// <summary>Records the hash of a name, and returns a task that ends when Orleans may see the name.</summary>
+    internal Task Admit(int name)
+    {
+        using var locked = _lock.EnterScope();
+        if (_recent.Contains(name)) return Task.CompletedTask;
+        if (_recent.Count == Remembered) _recent.Clear();
+        _recent.Add(name);
+        return _new.Reserve() is { Ticks: > 0 } wait ? Task.Delay(wait, time) : Task.CompletedTask;
+    }
+}
