@@ -1,4 +1,5 @@
 using System.Text;
+using BloomCoin.Testing;
 using BloomCoin.Wallet.Signing;
 
 namespace BloomCoin.Wallet.Tests;
@@ -19,6 +20,15 @@ public sealed class DraftFileTests
         Assert.False(OrderDraft.TryRead(file, out _, out var fault));
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 2 << 20);
         if (piece != "[") Assert.Equal(DraftFile.TooLong, fault);
+    }
+
+    [Fact]
+    public void An_unknown_field_is_refused_also_inside_a_record_of_the_API()
+    {
+        var text = File.ReadAllText(RepositoryFile.Path("tests", "vectors", "draft.json"));
+        var file = Encoding.UTF8.GetBytes(text.Replace("\"threshold\"", "\"x\": 0, \"threshold\"", StringComparison.Ordinal));
+        Assert.False(OrderDraft.TryRead(file, out _, out var fault));
+        Assert.StartsWith("it is not the JSON of a draft", fault, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 using BloomCoin.Chain;
 
 namespace BloomCoin.Wallet.Signing;
@@ -26,6 +27,15 @@ internal sealed record DraftFile(
     /// <summary>The most bytes of a value: more than the digits of the longest transaction.</summary>
     private const int MaxValueLength = 1 << 18;
 
+    /// <summary>Refuses unknown fields also in the records of the API, which would keep each one in a document of its own.</summary>
+    private static readonly JsonTypeInfo<DraftFile> Strict = (JsonTypeInfo<DraftFile>)new JsonSerializerOptions(DraftJson.Default.Options)
+    {
+        TypeInfoResolver = DraftJson.Default.WithAddedModifier(type =>
+        {
+            if (type.Properties.FirstOrDefault(property => property.IsExtensionData) is { } rest) type.Properties.Remove(rest);
+        }),
+    }.GetTypeInfo(typeof(DraftFile));
+
     public bool? Cancels { get; init; }
 
     public bool? PaysAll { get; init; }
@@ -46,7 +56,7 @@ internal sealed record DraftFile(
         {
             using (var measured = TextFile.OpenUtf8(bytes)) Measure(measured);
             using var json = TextFile.OpenUtf8(bytes);
-            var file = JsonSerializer.Deserialize(json, DraftJson.Default.DraftFile) ?? throw new JsonException();
+            var file = JsonSerializer.Deserialize(json, Strict) ?? throw new JsonException();
             return file.Format == PresentFormat ? file : throw new FormatException($"its format is not \"{PresentFormat}\"");
         }
         catch (JsonException wrong)

@@ -9,7 +9,8 @@ namespace BloomCoin.Wallet.Signing;
 /// <remarks>A draft that has its signatures is not judged by these rules, because its bytes can be paid in any case.</remarks>
 internal static class DraftRules
 {
-    public const string Unnumbered = "this change has no number, so no later change would end it: write it anew into a new file";
+    public const string Unnumbered =
+        "this change has no number, so no later change would end it: cancel its id if anybody has signed, and write it into a new file";
 
     /// <summary>Returns why a draft must be neither written nor signed; null if it may.</summary>
     /// <param name="draft">The draft.</param>

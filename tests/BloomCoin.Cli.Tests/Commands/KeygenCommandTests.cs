@@ -37,6 +37,21 @@ public sealed class KeygenCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task A_copy_with_another_password_signs_for_the_same_address()
+    {
+        using PrivateKey plain = PrivateKey.Generate(), key = plain.For(TestBlocks.Bob);
+        var (old, copy) = (_app.PathOf("my.key"), _app.PathOf("copy.key"));
+        KeyFile.Create(old, key, "old");
+        _app.Input = new StringReader("wrong\nold\nnew\n");
+        Assert.Equal((2, false), (await _app.Run("keygen", copy, "--from", old, "--password"), File.Exists(copy)));
+        Assert.Equal(0, await _app.Run("keygen", copy, "--from", old, "--password"));
+
+        using var read = KeyFile.Read(copy, () => "new").Key;
+        Assert.Equal((key.Address, key.PublicKey), (read!.Address, read.PublicKey));
+        Assert.Equal(($"{key.Address}", $"{key.PublicKey}"), (_app.Fact("address"), _app.Fact("key")));
+    }
+
+    [Fact]
     public async Task A_password_that_is_no_text_makes_no_key()
     {
         _app.Input = Password.Open(new MemoryStream([(byte)'a', 0xe4, (byte)'\n']));   // Windows-1252

@@ -88,6 +88,19 @@ public sealed class NetworkCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task A_first_signer_is_the_key_of_its_file_and_never_an_address_with_several_signers()
+    {
+        using PrivateKey plain = TestBlocks.VectorKey(0), key = plain.For(TestBlocks.Alice);
+        KeyFile.Create(_app.PathOf("my.key"), key);
+        var signers = new SignerSet(1, [key.PublicKey, TestBlocks.Bob]);
+        string[] create = ["network", "new", Folder, "--sealers", "1", "--allocate", $"1:{_app.PathOf("my.key")},{TestBlocks.Bob}=5"];
+        Assert.Equal(2, await _app.Run([.. create, "--allocate", $"1:{signers.DeriveAddress()}=5"]));
+        Assert.Equal(0, await _app.Run(create));
+        var network = NetworkDefinition.Parse(await File.ReadAllBytesAsync(Path.Combine(Folder, "network.json")));
+        Assert.Equal([signers], network.FirstSigners.Values);
+    }
+
+    [Fact]
     public async Task A_table_of_allocations_is_read_in_the_symbol_of_the_new_network_and_says_what_was_ignored()
     {
         var table = _app.PathOf("owners.csv");

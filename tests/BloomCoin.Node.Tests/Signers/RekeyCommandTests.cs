@@ -1,8 +1,10 @@
 using System.Runtime.Versioning;
+using BloomCoin.Client;
 using BloomCoin.Keys;
 using BloomCoin.Node.Tests.Documentation;
 using BloomCoin.Node.Tests.Finality;
 using BloomCoin.Node.Tests.Processes;
+using BloomCoin.Wallet;
 
 namespace BloomCoin.Node.Tests.Signers;
 
@@ -54,8 +56,32 @@ public sealed class RekeyCommandTests(RekeyCommandTests.Sealer sealer) : IClassF
         KeyFile.Create(PathOf("new.key"), next, "y");
         await Fund("old.key");
         await Expect(0, $"{next.PublicKey}", "address new.key", "rekey old.key new.key", "balance old.key");
-        await Expect(0, "final", "rekey new.key third.key", $"pay third.key {Payee} 0.0001");
+        await Expect(0, "final", "rekey new.key third.key", "rekey new.key third.key", $"pay third.key {Payee} 0.0001");
         Assert.Null(KeyFile.Read(PathOf("third.key")).Key);
+    }
+
+    [Fact]
+    public async Task A_new_key_removes_the_key_of_a_thief_after_a_question_and_the_old_key_never_signs_again()
+    {
+        await Expect(0, "", "keygen old.key", "keygen thief.key");
+        await Fund("old.key");
+        await Expect(0, "bloom: signers 1", "balance old.key", "signers old.key old.key thief.key --threshold 1 --draft c.json");
+        await Expect(0, "", $"sign c.json old.key thief.key --yes {Network}", "submit c.json");
+        Assert.Contains("add --yes", (await Bloom.Run(_network[0], WordsOf("rekey old.key new.key"))).Line, StringComparison.Ordinal);
+        Assert.False(File.Exists(PathOf("new.key")));
+
+        var thief = KeyFile.ReadAddress(PathOf("thief.key"), () => null).Address;
+        await Expect(0, $"the key {thief} signs for this address too", "rekey old.key new.key");
+        await Expect(0, "bloom: signers 3", "balance new.key");
+        await Expect(1, "has signed for this address before", "rekey new.key old.key", "rekey new.key thief.key");
+        await Expect(1, "is an address whose key is", "signers thief.key old.key --threshold 1 --draft d.json");
+        await Expect(1, "amendment", $"rekey {_network.Files.KeyPath(0)} other.key");
+
+        await using var client = await Bloom.Connect(_network[0]);
+        using PrivateKey present = KeyFile.Read(PathOf("new.key")).Key!, stolen = KeyFile.Read(PathOf("thief.key")).Key!;
+        using var back = stolen.For(present.Address);
+        using var wallet = client.Node.OpenWallet(present);
+        Assert.Contains("before", (await Assert.ThrowsAsync<PaymentException>(() => wallet.Rekey(back))).Message, StringComparison.Ordinal);
     }
 
     [Fact]
