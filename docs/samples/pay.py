@@ -1,4 +1,5 @@
 # Pays once over HTTP, with the key in my.key: python3 pay.py ID ADDRESS UNITS. "python3 pay.py ID cancel" cancels the id unless it is paid.
+# A cancellation ends with 0 if the id is cancelled, with 5 if it is paid, and with 1 after a failure, when the id can still be paid.
 # Needs the package cryptography. The variable BLOOM_TOKEN has the token for a node of a private network. BLOOM_GENESIS has the genesis hash
 # of the network that you expect, or at least its first 8 digits.
 #
@@ -142,5 +143,8 @@ txid = os.path.exists("payments.db") and finish_stored(id, (payee.lower(), units
 claim = {"txid": txid, "digest": digest} if txid else settle(given, digest, payee, units)
 if order == "cancel" and claim["digest"][28:] > "0001": sys.exit(f"{id} has several transactions, so cancel it with bloom")
 if claim["digest"] != digest and claim["digest"] == cancelled: sys.exit(f"{id} is cancelled")
-if claim["digest"] != digest: sys.exit(f"{id} is paid" if order == "cancel" else f"{id} has a payment with another order")
+if claim["digest"] != digest and order == "cancel":
+    print(f"{id} is paid", file=sys.stderr)
+    sys.exit(5)
+if claim["digest"] != digest: sys.exit(f"{id} has a payment with another order")
 print(f"{id} is cancelled" if order == "cancel" else f"{claim['txid']} is final")

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Globalization;
 using BloomCoin.Chain;
 
@@ -40,6 +41,14 @@ public static class Amount
     /// <summary>Formats a sum of amounts, which can exceed 64 bits.</summary>
     public static string Format(UInt128 units) => string.Create(
         CultureInfo.InvariantCulture, $"{units / Constants.UnitsPerBloom}.{(ulong)(units % Constants.UnitsPerBloom):D8}");
+
+    /// <summary>Formats an amount for a sentence, with at least two decimals, as in "1005.50 EUR".</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public static string Describe(UInt128 units, string symbol)
+    {
+        var text = Format(units);
+        return $"{text[..^(Decimals - 2)]}{text[^(Decimals - 2)..].TrimEnd('0')} {symbol}";
+    }
 
     private static bool TryParseDigits(ReadOnlySpan<char> digits, out ulong value) =>
         ulong.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out value);

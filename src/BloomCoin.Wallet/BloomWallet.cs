@@ -132,20 +132,17 @@ public sealed partial class BloomWallet : IDisposable
     public Task<Payout> Send(string id, WalletOrder order, TimeSpan wait, CancellationToken cancellation = default) =>
         Run(id, order, wait == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : wait, withReceipts: false, cancellation);
 
-    /// <summary>Returns whether an id is paid, and whom it has paid. Pays nothing.</summary>
+    /// <summary>Returns whether an id is paid, and whom it and its rests have paid. Pays nothing.</summary>
     /// <exception cref="NodeException">The node does not answer, or says that it is behind.</exception>
-    public async Task<OrderStatus> FindOrder(string id, CancellationToken cancellation = default)
-    {
-        var journaled = await OpenJournal(id, order: null, cancellation);
-        return await new OrderClaims(Payer.Claims, Marks.Normalise(id), journaled, NewRounds(TimeSpan.MaxValue), cancellation).Find(_node);
-    }
+    public async Task<OrderStatus> FindOrder(string id, CancellationToken cancellation = default) =>
+        (await FindSeries(id, cancellation)).Whole;
 
     /// <summary>
-    /// Cancels what an id has not paid yet, unless the payment is faster, and returns the final result. This costs a fee.
+    /// Cancels what an id and its begun rests have not paid yet, unless the payment is faster, and returns the result. This costs a fee.
     /// </summary>
     /// <remarks>
-    /// After any exception or a crash, call it again. A cancelled id is never paid, so a corrected order needs a new id. To replace a
-    /// payment that waits in a mempool, the cancellation pays a little more than twice that payment's fee.
+    /// After any exception or a crash, call it again. A corrected order needs a new id. To replace a payment that waits in a mempool, the
+    /// cancellation pays a little more than twice that payment's fee.
     /// </remarks>
     /// <exception cref="PaymentException">The key cannot pay the fee, or the node has failed for a minute.</exception>
     /// <exception cref="NodeException">The node does not answer.</exception>
@@ -157,7 +154,8 @@ public sealed partial class BloomWallet : IDisposable
         var (plain, rounds) = (Marks.Normalise(id), NewRounds(TimeSpan.MaxValue));
         var order = new WalletOrder(new Payee(_key.Address, 1)) { Fee = fee };
         await CheckNetwork(order, rounds, cancellation);
-        return await new PaymentRun(Payer, plain, order, await OpenJournal(id, order: null, cancellation), rounds, cancellation).Cancel();
+        var journaled = await OpenJournal(id, order: null, cancellation);
+        return await new PaymentRun(Payer, plain, order, journaled, rounds, cancellation).CancelWithRests();
     }
 
     /// <summary>Returns what an order would still pay, and its fee, if the key makes no other payment meanwhile. Changes nothing.</summary>
@@ -198,6 +196,13 @@ public sealed partial class BloomWallet : IDisposable
         _node.Follow(_key.Address, after, cancellation);
 
     public void Dispose() => Payer.Coins.Dispose();
+
+    /// <summary>Returns the status of an id, and that of each of its rests.</summary>
+    internal async Task<OrderSeries> FindSeries(string id, CancellationToken cancellation)
+    {
+        var journaled = await OpenJournal(id, order: null, cancellation);
+        return await new OrderClaims(Payer.Claims, Marks.Normalise(id), journaled, NewRounds(TimeSpan.MaxValue), cancellation).Find(_node);
+    }
 
     /// <summary>Returns what a node has of an id without a journal, even if the node is behind.</summary>
     internal async Task<OrderState> FindState(string id, CancellationToken cancellation)

@@ -16,12 +16,15 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
     /// <summary>Whether the last list of coins came with the warning that the caller may not pay.</summary>
     private volatile bool _lacksRight;
 
+    public string? Symbol { get; private set; }
+
     /// <summary>Sends the notes about requests to the wallet's receiver instead of the node's, so that nobody gets them twice.</summary>
     public void SendNotesTo(Action<string> onNote) => _reader = _reader with { OnNote = onNote };
 
     public async Task<(string Name, string Genesis)> GetNetwork(CancellationToken cancellation)
     {
         var network = await ReadNetwork(cancellation);
+        Symbol = network.Symbol;
         return (network.Name, network.Genesis);
     }
 

@@ -6,6 +6,9 @@ namespace BloomCoin.Wallet;
 /// <remarks>Each call is one attempt, and may reach another node of the network. Every failure is a <see cref="NodeException"/>.</remarks>
 internal interface IWalletNode
 {
+    /// <summary>The symbol of the network's currency, once <see cref="GetNetwork"/> has learned it; otherwise null.</summary>
+    string? Symbol { get; }
+
     /// <summary>Returns the name of the node's network and its genesis hash.</summary>
     Task<(string Name, string Genesis)> GetNetwork(CancellationToken cancellation);
 

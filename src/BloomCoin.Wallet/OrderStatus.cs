@@ -3,7 +3,7 @@ using BloomCoin.Keys;
 
 namespace BloomCoin.Wallet;
 
-/// <summary>What has become of an id, with all its transactions.</summary>
+/// <summary>What has become of an id, with all its transactions and those of its rests, such as <c>ID#rest1</c>.</summary>
 /// <param name="State">The state.</param>
 /// <param name="Transactions">The ids of the transactions that the node has for it, in the order of the payees.</param>
 /// <param name="Block">The block of the last of them, with its time; null if that one is pending, or if there is none.</param>
@@ -19,6 +19,10 @@ public sealed record OrderStatus(OrderState State, IReadOnlyList<Hash256> Transa
     /// <summary>The number of transactions that the order still needs, and that the node does not have.</summary>
     public int UnsentParts { get; init; }
 
+    /// <summary>The id under which <c>bloom pay --rest</c> can still pay further rows; null if no rest can begin now.</summary>
+    /// <remarks>Cancel it before you pay such rows under a new id.</remarks>
+    public string? NextRest { get; init; }
+
     /// <summary>Returns who is paid and what is undecided, in a few words.</summary>
     internal string Summarise() => string.Join(", ", ((string?[])
     [
@@ -28,7 +32,10 @@ public sealed record OrderStatus(OrderState State, IReadOnlyList<Hash256> Transa
     ]).OfType<string>());
 }
 
-/// <summary>The states of an id. <see cref="Paid"/>, <see cref="Cancelled"/> and <see cref="PartlyPaid"/> are final.</summary>
+/// <summary>
+/// The states of an id. <see cref="Cancelled"/> is final. After <see cref="Paid"/> and <see cref="PartlyPaid"/>, only
+/// <see cref="OrderStatus.NextRest"/> can pay more.
+/// </summary>
 public enum OrderState
 {
     /// <summary>The node has no transaction for the id. Another node may have one; only a cancellation rules that out.</summary>

@@ -35,6 +35,9 @@ public sealed class OrderScenario
     private bool _maySign;
     private Hash256? _final;
 
+    /// <summary>The name of the final claim. Any other name that a wallet then looks up is that of a rest, which has no claim.</summary>
+    private string? _finalName;
+
     /// <param name="name">The name of the scenario.</param>
     /// <param name="payer">The wallet's address.</param>
     /// <param name="payee">Whom the order pays.</param>
@@ -77,6 +80,7 @@ public sealed class OrderScenario
             .SelectMany(pair => pair["names=".Length..].Split(',')).FirstOrDefault(one => one != Predecessor);
         lock (_turn)
         {
+            if (_finalName is not null && name != _finalName) name = null;
             return (method, path) switch
             {
                 ("GET", ["addresses", _, ("claims" or "available") and var route]) => LookUp(name, withFunds: route == "available"),
@@ -146,7 +150,7 @@ public sealed class OrderScenario
         var claimant = _submitted.FindLast(own => Mark.Of(own) == mark)
             ?? Transaction.Create([new(Coin(Oldest), default)], [mark.ToOutput(), paid]);
         _known[claimant.Id] = claimant;
-        if (state == "final") _final = claimant.Id;
+        if (state == "final") (_final, _finalName) = (claimant.Id, name);
         var block = state == "pending" ? null : Block(isFinal: state == "final");
         return [new { name, digest = Mark.ToText(mark.Digest), txid = $"{claimant.Id}", block }];
     }

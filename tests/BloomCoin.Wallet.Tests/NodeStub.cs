@@ -25,6 +25,8 @@ internal abstract class NodeStub : IWalletNode
 
     public abstract Task<NodeAnswer<Hash256>> Submit(Transaction transaction, CancellationToken cancellation);
 
+    public string? Symbol => "EUR";
+
     public abstract Task<Transaction?> Read(Hash256 txid, CancellationToken cancellation);
 
     public virtual Task<(string Name, string Genesis)> GetNetwork(CancellationToken cancellation) =>

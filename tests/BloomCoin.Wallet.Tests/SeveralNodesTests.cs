@@ -90,7 +90,7 @@ public sealed class SeveralNodesTests : IDisposable
             await wallet.Send("first", new WalletOrder(new Payee(TestBlocks.Bob, 6 * Coin)), TimeSpan.Zero);
             var refusal = await Assert.ThrowsAsync<PaymentException>(() => wallet.Pay("second", new Payee(TestBlocks.Bob, 5 * Coin)));
             Assert.Equal((PaymentFailure.Refused, 0), (refusal.Failure, network.Rivals));
-            Assert.Contains("1 spendable output holds 3.9999", refusal.Message, StringComparison.Ordinal);
+            Assert.Contains("the balance is 3.9999", refusal.Message, StringComparison.Ordinal);
         });
     });
 

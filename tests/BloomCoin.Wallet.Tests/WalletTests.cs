@@ -253,7 +253,7 @@ public sealed class WalletTests : IDisposable
         Assert.Equal((596, 596ul, UInt128.Zero), (part.Transaction.Bytes.Length, part.Fee, part.Change));
 
         var refusal = await Assert.ThrowsAsync<PaymentException>(() => _wallet.Pay("rest", WalletOrder.All(new Payee(TestBlocks.Bob, 0))));
-        Assert.Equal("all spendable outputs hold 0.00000100 coins, and the fee leaves nothing", refusal.Message);
+        Assert.Equal("the balance is 0.000001 EUR, and the fee leaves nothing", refusal.Message);
     }
 
     [Theory, InlineData(false), InlineData(true)]

@@ -75,6 +75,67 @@ public sealed class WholeOrderTests : IDisposable
         Assert.Contains("no such row", refusal.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_look_up_a_refusal_and_a_cancellation_include_the_rests_and_a_further_rest_pays_the_others()
+    {
+        _chain.Fund(_key.Address, Coin, Coin);
+        var (first, rest) = (new WalletOrder(Wages.Payees.Take(100)), new WalletOrder(Marks.Sort(Wages.Payees.Skip(100))));
+        await _wallet.Pay("x", first);
+        _chain.Add(OldRecords.Marked(NewCoin(_key.Address), "x#rest1", 0, rest));
+        var open = await _wallet.FindOrder("x");
+        Assert.Equal((OrderState.Open, 300, 3, null), (open.State, open.Paid.Count, open.UnsentParts, open.NextRest));
+        Assert.Equal("x#rest1", (await Rest.Find(_wallet, "x", Wages, default)).Id);
+
+        var stopped = await _wallet.Cancel("x");
+        Assert.Equal((OrderState.PartlyPaid, 300, "x#rest2"), (stopped.State, stopped.Paid.Count, stopped.NextRest));
+        var (id, others) = await Rest.Find(_wallet, "x", Wages, default);
+        await _wallet.Pay(id, others!);
+        Assert.Equal(Searches.Amounts(800), _chain.PaidTo(TestBlocks.Bob).Order());
+
+        var failure = await Assert.ThrowsAsync<PaymentException>(() => _wallet.Pay("x", new WalletOrder(Bob)));
+        Assert.Equal((OrderState.Paid, 800, "x#rest3"), (failure.Order!.State, failure.Order.Paid.Count, failure.Order.NextRest));
+        Assert.EndsWith("800 payees are paid", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_rest_that_is_cancelled_before_it_has_begun_ends_the_series_but_readers_go_on()
+    {
+        _chain.Fund(_key.Address, Coin);
+        var table = new WalletOrder(Wages.Payees.Take(3));
+        await _wallet.Pay("x", table.Payees[0]);
+        Assert.Equal(OrderState.Cancelled, (await _wallet.Cancel((await _wallet.FindOrder("x")).NextRest!)).State);
+        var refusal = await Assert.ThrowsAsync<PaymentException>(() => Rest.Find(_wallet, "x", table, default));
+        Assert.Equal((OrderState.Paid, null), (refusal.Order!.State, refusal.Order.NextRest));
+
+        await _wallet.Pay("x#rest2", table.Payees[1]);   // as version 0.15.0 does
+        Assert.Equal(table.Payees.Take(2), (await _wallet.FindOrder("x")).Paid);
+        await Assert.ThrowsAsync<PaymentException>(() => Rest.Find(_wallet, "x", table, default));
+        Assert.Null((await Rest.Find(_wallet, "x", new WalletOrder(table.Payees.Take(2)), default)).Order);
+    }
+
+    [Fact]
+    public void Paying_the_differences_gives_each_address_what_a_changed_table_asks_or_leaves_its_excess()
+    {
+        var random = new Random(3);
+        for (var round = 0; round < 300; round++)
+        {
+            var (table, paid) = (Draw(), Draw());
+            var differences = Rest.Compare(table, paid);
+            var missing = differences.Where(one => one.Paid < one.Asked);
+            paid.AddRange(missing.Select(one => new Payee(one.Address, (ulong)(one.Asked - one.Paid))));
+            Assert.Equal(differences.Where(one => one.Paid > one.Asked).ToHashSet(), Rest.Compare(table, paid).ToHashSet());
+            Assert.All(table, row => Assert.True(SumOf(paid, row.Address) >= SumOf(table, row.Address)));
+        }
+
+        List<Payee> Draw() =>
+        [
+            .. Enumerable.Range(0, random.Next(6))
+                .Select(_ => new Payee(DoubleSha256.Of([(byte)random.Next(4)]), (ulong)random.Next(1, 4), $"{random.Next(2)}")),
+        ];
+
+        static long SumOf(List<Payee> rows, Hash256 address) => rows.Where(row => row.Address == address).Sum(row => (long)row.Amount);
+    }
+
     [Theory, InlineData(1), InlineData(800)]   // the key's only coin is in the pending payment
     public async Task A_pending_order_takes_a_higher_fee(int payees)
     {

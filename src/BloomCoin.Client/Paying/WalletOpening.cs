@@ -40,9 +40,12 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
 {
     private volatile bool _mayPay;
 
+    public string? Symbol { get; private set; }
+
     public async Task<(string Name, string Genesis)> GetNetwork(CancellationToken cancellation)
     {
         var identity = await Translate(node.Chain.GetIdentity(cancellation));
+        Symbol = identity.Symbol;
         return (identity.Network, identity.Genesis.ToString());
     }
 

@@ -90,7 +90,8 @@ internal sealed class ChainGrain
 
     public Task<ChainEnd> GetEnd() => Task.FromResult(Writer.End with { Pace = _replica.Watch.Pace });
 
-    public Task<ChainIdentity> GetIdentity() => Task.FromResult(new ChainIdentity(_parameters.Name, _parameters.GenesisHash));
+    public Task<ChainIdentity> GetIdentity() =>
+        Task.FromResult(new ChainIdentity(_parameters.Name, _parameters.GenesisHash) { Symbol = _parameters.Symbol });
 
     public Task<AppendReport> Append(BlockBatch blocks) => Writer.Append(blocks);
 

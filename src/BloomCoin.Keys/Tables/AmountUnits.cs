@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using BloomCoin.Chain;
 
 namespace BloomCoin.Keys;
 
@@ -47,8 +48,9 @@ internal sealed partial class AmountUnits(PayeeColumns columns, AmountColumn amo
             .Any(match => IsUnit(match.Groups["unit"].Value, hasSymbol));
     }
 
+    /// <remarks>A lone lost letter may be the € or £ of an older encoding.</remarks>
     private bool IsUnit(string text, bool hasSymbol) =>
-        IsScale(text, symbol) || (!hasSymbol && IsIn(text, OtherMoney) && !IsIn(text, symbol));
+        IsScale(text, symbol) || (!hasSymbol && (IsIn(text, OtherMoney) || text is [TextFile.LostLetter]) && !IsIn(text, symbol));
 
     private static bool IsQuantity(string name) =>
         !IsIn(name, FactorColumns) && !IsIn(name.Split(' ')[^1], "", "id", "no", "number", "invoice");
@@ -56,7 +58,7 @@ internal sealed partial class AmountUnits(PayeeColumns columns, AmountColumn amo
     private static bool IsIn(string text, params string[] list) => list.Contains(text, StringComparer.OrdinalIgnoreCase);
 
     [GeneratedRegex(
-        @"(\bamounts (are )?in |^(unit|currency):? )(?<unit>[\p{L}\p{Sc}]+)|(\bin |\()(?<unit>[\p{L}\p{Sc}]+)([.,;)]|$)",
+        @"(\bamounts (are )?in |^(unit|currency):? )(?<unit>[\p{L}\p{Sc}\ufffd]+)|(\bin |\()(?<unit>[\p{L}\p{Sc}\ufffd]+)([.,;)]|$)",
         RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase | RegexOptions.CultureInvariant, Timeout.Infinite)]
     private static partial Regex TitleUnit();
 }

@@ -115,11 +115,15 @@ internal sealed partial class ColumnAmbiguity(PayeeColumns columns, AmountColumn
 
     private static string? Say(TableRow? row, Func<TableRow, string> cause) => row is null ? null : $"line {row.Line}: {cause(row)}";
 
-    [GeneratedRegex(@"\p{Lu}+[0-9]*(?!\p{Ll})|\p{L}\p{Ll}*[0-9]*|\p{Sc}", RegexOptions.ExplicitCapture, Timeout.Infinite)]
+    [GeneratedRegex(
+        @"\p{Lu}+[0-9]*(?!\p{Ll})|\p{L}\p{Ll}*[0-9]*|\p{Sc}|(?<![\p{L}\ufffd])\ufffd(?![\p{L}\ufffd])",
+        RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Word();
 
     /// <summary>Matches a number, with or without a currency.</summary>
-    [GeneratedRegex(@"^-?([A-Z]{0,8}\p{Sc}?\s?)-?[0-9][0-9.,'’\s]*[\p{L}\p{Sc}]{0,8}$", RegexOptions.ExplicitCapture, Timeout.Infinite)]
+    [GeneratedRegex(
+        @"^-?([A-Z]{0,8}[\p{Sc}\ufffd]?[\s\ufffd]?)-?[0-9][0-9.,'’\s\ufffd]*[\p{L}\p{Sc}]{0,8}$",
+        RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Number();
 
     /// <summary>Matches an address or a link, mistyped or not.</summary>

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using System.Globalization;
+using BloomCoin.Chain;
 
 namespace BloomCoin.Keys;
 
@@ -14,7 +15,7 @@ internal static class Currencies
         bitcoin cents dollar dollars ether euro euros francs pounds yen
         """.Split([' ', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries).ToFrozenSet(StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>Returns whether a text is a code, a name, or a sign such as € or US$.</summary>
-    public static bool Contains(string text) => Names.Contains(text)
+    /// <summary>Returns whether a text is a code, a name, or a sign such as € or US$. A lone lost letter may be such a sign.</summary>
+    public static bool Contains(string text) => Names.Contains(text) || text is [TextFile.LostLetter]
         || (text is [.., var sign] && text.Length <= 3 && char.GetUnicodeCategory(sign) == UnicodeCategory.CurrencySymbol);
 }

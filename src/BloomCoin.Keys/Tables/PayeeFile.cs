@@ -1,5 +1,4 @@
 using System.ComponentModel;
-using System.Text;
 using BloomCoin.Chain;
 
 namespace BloomCoin.Keys;
@@ -20,9 +19,6 @@ public sealed record PayeeFile(IReadOnlyList<Payee> Payees, IReadOnlyList<string
 {
     /// <summary>The longest file, in bytes: about 100 000 payees.</summary>
     public const int MaxLength = 16 * 1024 * 1024;
-
-    /// <summary>It has a byte order mark, because a reader would change to the lenient UTF-8 for a file with one.</summary>
-    private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: true, throwOnInvalidBytes: true);
 
     /// <summary>A crash can leave zero bytes in place of a part of a file. So many have room for an address.</summary>
     private static readonly string LostRow = new('\0', 64);
@@ -59,25 +55,17 @@ public sealed record PayeeFile(IReadOnlyList<Payee> Payees, IReadOnlyList<string
         if (content.Length > MaxLength) return Unusable($"it has more than {MaxLength} bytes");
         if (content is [(byte)'P', (byte)'K', 3, 4, ..] or [0xd0, 0xcf, 0x11, 0xe0, ..])   // .xlsx and .ods; .xls
             return Unusable("it is a workbook: save the table as CSV");
-        try
-        {
-            using var reader = new StreamReader(new MemoryStream(content.ToArray()), StrictUtf8);
-            var text = reader.ReadToEnd();
-            if (text.Contains(LostRow, StringComparison.Ordinal))
-                return Unusable("it has a run of zero bytes, where rows may be lost: save it again as \"CSV UTF-8\"");
+        var text = TextFile.Decode(content);
+        if (text.Contains(LostRow, StringComparison.Ordinal))
+            return Unusable("it has a run of zero bytes, where rows may be lost: save it again as \"CSV UTF-8\"");
 
-            // For UTF-16, the reader replaces what it cannot decode.
-            if (reader.CurrentEncoding is not UTF8Encoding && text.Contains('\ufffd'))
-                return Unusable("it has damaged letters, or is cut off: save it again as \"CSV UTF-8\"");
-            var table = PayeeTableReader.Read(text, symbol, choice);
-            return table is { Columns: "", Ambiguities: [] } && text.Contains('\0')
-                ? Unusable("it has zero bytes, as UTF-16 without a byte order mark has: save it as \"CSV UTF-8\"")
-                : table;
-        }
-        catch (DecoderFallbackException)
-        {
-            return Unusable("its letters are not in UTF-8: save it as \"CSV UTF-8\"");
-        }
+        // In UTF-16, which has zero bytes, a lost letter is no accent of another encoding.
+        if (text.EndsWith(TextFile.LostLetter) && content.Contains((byte)0))
+            return Unusable("it is cut off within a letter, so rows may be lost: save it again as \"CSV UTF-8\"");
+        var table = PayeeTableReader.Read(text, symbol, choice);
+        return table is { Columns: "", Ambiguities: [] } && text.Contains('\0')
+            ? Unusable("it has zero bytes, as UTF-16 without a byte order mark has: save it as \"CSV UTF-8\"")
+            : table;
     }
 
     internal static PayeeFile Unusable(string fault) => new([], [fault], []);

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using BloomCoin.Chain;
 
 namespace BloomCoin.Keys;
 
@@ -128,6 +129,8 @@ internal sealed partial class PayeeTableReader
     {
         if (row.Fault is not null) return row.Fault;
         if (row.Cells.Any(cell => HidesRow(cell.Text))) return "a quotation mark makes one cell of this line and of payees below it";
+        if (row.Cells.Where((_, column) => _columns.IsRead(column)).Any(cell => cell.Text.Contains(TextFile.LostLetter)))
+            return "its letters are not in UTF-8: save the table as \"CSV UTF-8\"";
         if (MayBeComment(row.Cells[0]))
         {
             return $"{TableRow.Excerpt(row[0])} begins like a comment: delete the line, "
@@ -192,9 +195,9 @@ internal sealed partial class PayeeTableReader
             : fault;
     }
 
-    /// <summary>Matches how names, numbers and notes begin. Any other sign may begin a comment, and so may REM.</summary>
+    /// <summary>Matches how names, numbers and notes begin. Any other sign may begin a comment, and so may REM or a lost sign.</summary>
     [GeneratedRegex(
-        @"^(?!@?(REM|rem)(\s|$))([^\p{P}\p{Sm}\p{Sk}]|[\p{Ps}\p{Pi}@+=._?¿¡]|""\w|\p{Pd}([0-9]|$))",
+        @"^(?!@?(REM|rem)(\s|$)|\ufffd\s)([^\p{P}\p{Sm}\p{Sk}]|[\p{Ps}\p{Pi}@+=._?¿¡]|""\w|\p{Pd}([0-9]|$))",
         RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex PlainStart();
 

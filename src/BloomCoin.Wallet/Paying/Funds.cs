@@ -6,7 +6,7 @@ using BloomCoin.Wallet.Signing;
 namespace BloomCoin.Wallet.Paying;
 
 /// <summary>Chooses the transactions that pay an order with what its key can spend now.</summary>
-internal sealed class Funds(AvailableFacts available, Keyring key, WalletOrder order, TimeSpan? blockTime)
+internal sealed class Funds(AvailableFacts available, Keyring key, WalletOrder order, string symbol, TimeSpan? blockTime)
 {
     /// <summary>
     /// The inputs of a small join. Each signature covers all inputs, and blocks limit the signed bytes: a block has room for one join of
@@ -43,9 +43,12 @@ internal sealed class Funds(AvailableFacts available, Keyring key, WalletOrder o
     public static async Task<Funds> Of(AvailableFacts available, Payer payer, WalletOrder order, CancellationToken cancellation)
     {
         var isEmpty = available is { Available: 0, Immature: 0, Waiting: 0 };
-        var funds = new Funds(available, payer.Key, order, blockTime: null) { EmptyOn = isEmpty ? payer.Network?.Item1 : null };
+        var funds = new Funds(available, payer.Key, order, payer.Symbol, blockTime: null)
+        {
+            EmptyOn = isEmpty ? payer.Network?.Item1 : null,
+        };
         return funds.MayNeedUnlisted(funds._purse)
-            ? new Funds(available, payer.Key, order, await payer.Node.FindBlockTime(cancellation))
+            ? new Funds(available, payer.Key, order, payer.Symbol, await payer.Node.FindBlockTime(cancellation))
             : funds;
     }
 
@@ -195,7 +198,7 @@ internal sealed class Funds(AvailableFacts available, Keyring key, WalletOrder o
     /// <param name="keeps">The least number of coins in the change, whatever the threshold.</param>
     private PaymentOrder OrderFor(IReadOnlyList<Payee> payees, int keeps = 0)
     {
-        var plain = Payee.Order(payees, _fee, key.Address) with { Threshold = Signers.Threshold, KeptCoins = keeps };
+        var plain = Payee.Order(payees, _fee, key.Address) with { Threshold = Signers.Threshold, KeptCoins = keeps, Symbol = symbol };
         return order.NewSigners is { } next ? plain with { More = order.ToRecord(), KeptCoins = next.Threshold } : plain;
     }
 
@@ -230,8 +233,8 @@ internal sealed class Funds(AvailableFacts available, Keyring key, WalletOrder o
     private FundsRefusal InsufficientFor(IReadOnlyList<OrderPart> parts)
     {
         List<Payee> payees = [.. parts.SelectMany(part => part.Payees)];
-        var (held, needed) = (Amount.Format(_purse.Total), Amount.Format(Sum(payees)));
-        return Insufficient($"all spendable outputs hold {held} coins, which is not enough for {needed} and the fees", payees);
+        var (held, needed) = (Amount.Describe(_purse.Total, symbol), Amount.Describe(Sum(payees), symbol));
+        return Insufficient($"the balance is {held}, which is not enough for {needed} and the fees", payees);
     }
 
     /// <summary>Adds to a reason which coins of the key cannot be spent now.</summary>
@@ -241,11 +244,11 @@ internal sealed class Funds(AvailableFacts available, Keyring key, WalletOrder o
             return new($"{reason}; the address {key.Address} has no coins on the network {EmptyOn}", IsTemporary: false);
         if (available.Immature > 0)
         {
-            reason += $"; {Amount.Format(available.Immature)} coins are in coinbase outputs that are less than "
+            reason += $"; a further {Amount.Describe(available.Immature, symbol)} are in coinbase outputs that are less than "
                 + $"{Constants.CoinbaseMaturity} blocks old (rule 6)";
         }
 
-        if (available.Waiting > 0) reason += $"; {Amount.Format(available.Waiting)} coins can be spent after the next block";
+        if (available.Waiting > 0) reason += $"; a further {Amount.Describe(available.Waiting, symbol)} can be spent after the next block";
         if (!order.PaysAll && order.Payees is [var only] && only.Amount <= _purse.Total && available.Waiting == 0)
             reason += "; the amount all pays everything less the fee";
         return new(reason, IsTemporary: available.Waiting > 0 && (order.PaysAll || _purse.Total + available.Waiting >= Sum(payees)));

@@ -43,15 +43,25 @@ internal sealed class OrderClaims(Claims claims, string id, JournaledOrder? jour
     public ulong FeeToBeat => Open.Where(claim => claim.Block is null)
         .Select((claim, at) => (claim.Fee ?? 0) * (at == 0 ? 2ul : 1)).Aggregate(0ul, (sum, fee) => sum + fee);
 
-    /// <summary>The whole order; null before the first answer.</summary>
+    /// <summary>The order without its rests; null before the first answer.</summary>
     public OrderStatus? Status => _parts.Count == 0 && journaled?.IsComplete != true ? null : Describe();
 
-    /// <summary>Asks a node for the status. Only what is decided is believed of a node that is behind.</summary>
-    public async Task<OrderStatus> Find(IWalletNode node) => await rounds.Ask(async () =>
+    /// <summary>Asks a node for the id and its rests. Only what is decided is believed of a node that is behind.</summary>
+    public async Task<OrderSeries> Find(IWalletNode node) => await rounds.Ask(async () =>
     {
         if (journaled is not null) await journaled.LookUp(node, rounds, cancellation);
-        return await LookUp() is { } whyBehind && Undecided.Any() ? throw new NodeException(whyBehind) : Describe();
+        if (await LookUp() is { } whyBehind && Undecided.Any()) throw new NodeException(whyBehind);
+        return await OrderSeries.Read(id, Describe(), FindRest);
     }, cancellation);
+
+    /// <summary>Looks a rest up. After an order that is partly paid, a rest is too likely to believe a node that is behind.</summary>
+    public async Task<OrderStatus> FindRest(string name, OrderStatus before)
+    {
+        var rest = new OrderClaims(claims, name, journaled: null, rounds, cancellation);
+        var (whyBehind, status) = (await rest.LookUp(), rest.Describe());
+        var isDoubtful = status.State == OrderState.Open || (status.State, before.State) is (OrderState.Unknown, OrderState.PartlyPaid);
+        return whyBehind is not null && isDoubtful ? throw new NodeException(whyBehind) : status;
+    }
 
     /// <summary>Looks up all parts that are not final. Returns why the answers may be out of date; null if they are current.</summary>
     /// <remarks>A claim that is not final counts only if each node has it, because a node that has it may be cut off.</remarks>
@@ -128,13 +138,15 @@ internal sealed class OrderClaims(Claims claims, string id, JournaledOrder? jour
         return Set(number, claim);
     }
 
-    /// <summary>Returns the refusal of an order whose part has another final claim.</summary>
-    public PaymentException Taken(Claim claim) => claim.IsCancellation
-        ? new($"{id} was cancelled{claim.Block.Describe()}, and {Status!.Summarise()}") { Failure = PaymentFailure.Cancelled }
-        : new($"{id} has a payment with other payees, amounts or sequence{claim.Block.Describe()}: {Status!.Summarise()}")
-        {
-            Failure = PaymentFailure.OtherOrder,
-        };
+    /// <summary>Returns the refusal of an order whose part has another final claim, with whom the id and its rests have paid.</summary>
+    public async Task<PaymentException> Taken(Claim claim)
+    {
+        var whole = (await OrderSeries.Read(id, Describe(), FindRest)).Whole;
+        var (failure, what) = claim.IsCancellation
+            ? (PaymentFailure.Cancelled, $"was cancelled{claim.Block.Describe()}, and")
+            : (PaymentFailure.OtherOrder, $"has a payment with other payees, amounts or sequence{claim.Block.Describe()}:");
+        return new($"{id} {what} {whole.Summarise()}") { Failure = failure, Order = whole };
+    }
 
     private OrderStatus Describe()
     {

@@ -26,6 +26,9 @@ internal sealed record Payer(IWalletNode Node, Keyring Key, Claims Claims, Coins
     /// <summary>The name and the genesis hash of the node's network; null until a node has answered.</summary>
     public Tuple<string, string>? Network { get; set; }
 
+    /// <summary>What messages call the network's currency.</summary>
+    public string Symbol => Node.Symbol ?? "coins";
+
     /// <summary>Returns a transaction with another version, which makes it the transaction of one call.</summary>
     public static Transaction WithVersion(Transaction unsigned, uint version) =>
         Transaction.Create(unsigned.Inputs, unsigned.Outputs, version: version);

@@ -18,32 +18,21 @@ internal sealed record Rest(IReadOnlyList<Payee> Unpaid, IReadOnlyList<Payee> St
         bool TryMatch(Payee payee) => left.GetValueOrDefault(KeyOf(payee)) > 0 && left[KeyOf(payee)]-- > 0;
     }
 
-    /// <summary>
-    /// Returns the order for the payees whom an id that has ended has not paid, and its id. The order is null if all are paid.
-    /// </summary>
-    /// <remarks>The payees are sorted, so that a table in any sequence gives the same order. A rest can have a rest of its own.</remarks>
-    /// <exception cref="PaymentException">The id has not ended, has paid nobody, or has paid somebody who is not in the order.</exception>
+    /// <inheritdoc cref="OrderSeries.FindRest"/>
     public static async Task<(string Id, WalletOrder? Order)> Find(
-        BloomWallet wallet, string id, WalletOrder order, CancellationToken cancellation)
+        BloomWallet wallet, string id, WalletOrder order, CancellationToken cancellation) =>
+        (await wallet.FindSeries(id, cancellation)).FindRest(order);
+
+    /// <summary>Returns each address that has got another sum than the payees ask for it. References and rows do not count.</summary>
+    public static List<(Hash256 Address, UInt128 Paid, UInt128 Asked)> Compare(IEnumerable<Payee> payees, IEnumerable<Payee> paid)
     {
-        var (name, unpaid) = (id, order.Payees);
-        for (var number = 1; unpaid.Count > 0; number++)
-        {
-            var status = await wallet.FindOrder(name, cancellation);
-            if (number > 1 && status.State is OrderState.Unknown or OrderState.Open)
-                return (name, new WalletOrder(Marks.Sort(unpaid)) { Fee = order.Fee });
-
-            var rest = Of(unpaid, status.Paid);
-            var fault = status.State == OrderState.Open ? $"{name} has not ended: {status.Summarise()}"
-                : number == 1 && status.Paid.Count == 0 ? $"{name} has paid nobody, so it has no rest"
-                : rest.Strangers is [var first, ..]
-                    ? $"{name} has paid {Amount.Format(first.Amount)} to {first.Address}, and the table has no such row"
-                : null;
-            if (fault is not null) throw new PaymentException(fault) { Failure = PaymentFailure.OtherOrder, Order = status };
-            (name, unpaid) = (FormattableString.Invariant($"{id}#rest{number}"), rest.Unpaid);
-        }
-
-        return (id, null);
+        var (asked, got) = (payees.ToLookup(payee => payee.Address), paid.ToLookup(payee => payee.Address));
+        return
+        [
+            .. asked.Concat(got).Select(rows => rows.Key).Distinct()
+                .Select(address => (address, Paid: Funds.Sum(got[address]), Asked: Funds.Sum(asked[address])))
+                .Where(one => one.Paid != one.Asked),
+        ];
     }
 
     private static (Hash256, ulong, string?) KeyOf(Payee payee) => (payee.Address, payee.Amount, payee.Reference);

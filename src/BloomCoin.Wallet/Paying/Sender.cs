@@ -89,7 +89,7 @@ internal sealed class Sender(Payer payer, WalletOrder order, Rounds rounds, Canc
             // Only the sum of the coins is known, and only the sum matters.
             var sum = ulong.CreateSaturating(pending.Transaction.Outputs.Aggregate((UInt128)pending.Fee!, (all, one) => all + one.Amount));
             var confirmed = list.Without(coin => coin.IsPending || payer.Coins.IsTaken(coin.Output, name));
-            var funds = new Funds(confirmed, payer.Key, order with { Fee = fee }, blockTime: null)
+            var funds = new Funds(confirmed, payer.Key, order with { Fee = fee }, payer.Symbol, blockTime: null)
             {
                 Required = [.. inputs.Select((input, at) => new SpendableCoin(input.Spends, at == 0 ? sum : 0))],
             };
@@ -169,7 +169,11 @@ internal sealed class Sender(Payer payer, WalletOrder order, Rounds rounds, Canc
 
         (FundsStep Step, Funds Funds)? TryPay(AvailableFacts few, int keptCoins = 0, List<SpendableCoin>? required = null)
         {
-            var purse = new Funds(few, payer.Key, order, blockTime: null) { KeptCoins = keptCoins, Required = required ?? [] };
+            var purse = new Funds(few, payer.Key, order, payer.Symbol, blockTime: null)
+            {
+                KeptCoins = keptCoins,
+                Required = required ?? [],
+            };
             return purse.Next(parts[0], hasPendingJoins: false, out _) is [{ Part: not null } only] ? (only, purse) : null;
         }
     }

@@ -23,7 +23,7 @@ internal sealed class DraftWriter(Payer payer, string id, Rounds rounds, Cancell
         foreach (var (number, part) in parts.Index())
         {
             if (_claims[number] is not { } claim) return await Write(order, number, parts[number..]);
-            if (!claim.Pays(part, order.PaysAll)) throw _claims.Taken(claim);
+            if (!claim.Pays(part, order.PaysAll)) throw await _claims.Taken(claim);
         }
 
         return null;
@@ -77,7 +77,7 @@ internal sealed class DraftWriter(Payer payer, string id, Rounds rounds, Cancell
             NewSigners = order.NewSigners is { } next ? FactsOf(next) : null,
         };
 
-        var funds = new Funds(available, new Keyring(_address, []), order, blockTime: null);
+        var funds = new Funds(available, new Keyring(_address, []), order, payer.Symbol, blockTime: null);
         var steps = funds.Chain(parts, file.ComputeVersion(), out var refusal);
         if (refusal is null && await payer.Node.HasVotes(Math.Max(available.Height, 1), cancellation))
         {

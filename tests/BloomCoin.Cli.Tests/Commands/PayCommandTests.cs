@@ -124,15 +124,14 @@ public sealed class PayCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task A_dry_run_submits_nothing_and_send_accepts_its_output()
+    public async Task A_dry_run_prints_amount_and_fee_but_no_transaction()
     {
         _node.Own(_key.Address, 5 * Bloom);
         Assert.Equal(0, await Pay("1", "--dry-run"));
         Assert.Empty(_node.Submitted);
-        Assert.Equal("not sent", _app.Fact("state"));
-
-        Assert.Equal(0, await _app.Run("send", _app.Fact("raw")!));
-        Assert.Equal(_app.Fact("txid"), Assert.Single(_node.Waiting).Id.ToString());
+        Assert.Equal(
+            ["state", "from", "to", "amount", "fee"], _app.Output.TrimEnd().Split(Environment.NewLine).Select(line => line.Split(' ')[0]));
+        Assert.Equal(("not sent", "1.00000000 BLOOM", "0.00000236 BLOOM"), (_app.Fact("state"), _app.Fact("amount"), _app.Fact("fee")));
     }
 
     [Fact]
@@ -247,8 +246,8 @@ public sealed class PayCommandTests : IDisposable
         _node.Own(_key.Address, 5 * Bloom, height: 4, isCoinbase: true);
         Assert.Equal(1, await Pay("1", "--fee", "0"));
         AssertError(
-            "0 spendable outputs hold 0.00000000 coins, and 1.00000000 are needed, the fee included; "
-            + "5.00000000 coins are in coinbase outputs that are less than 7 blocks old (rule 6)");
+            "the balance is 0.00 BLOOM, and 1.00 BLOOM are needed, the fee included; "
+            + "a further 5.00 BLOOM are in coinbase outputs that are less than 7 blocks old (rule 6)");
 
         var mature = _node.Own(_key.Address, 2 * Bloom, height: 3, isCoinbase: true);
         Assert.Equal(0, await Pay("1"));
@@ -268,7 +267,7 @@ public sealed class PayCommandTests : IDisposable
         Assert.Equal(20 * Bloom, _node.Waiting.SelectMany(sent => sent.Outputs).Where(output => output.Address == TestBlocks.Bob).Aggregate(0ul, (sum, output) => sum + output.Amount));
 
         Assert.Equal(1, await Pay("5", "--fee", "0"));
-        AssertError("1 spendable output holds 4.99997640 coins, and 5.00000000 are needed, the fee included");
+        AssertError("the balance is 4.9999764 BLOOM, and 5.00 BLOOM are needed, the fee included");
     }
 
     [Fact]
@@ -278,8 +277,8 @@ public sealed class PayCommandTests : IDisposable
         Assert.Equal(0, await Pay("1"));
         _node.IsChainFull = true;
         Assert.Equal(1, await Pay("4", "--fee", "0"));   // more than there is
-        AssertError("0 spendable outputs hold 0.00000000 coins, and 4.00000000 are needed, the fee included; "
-            + "3.99999764 coins can be spent after the next block");
+        AssertError("the balance is 0.00 BLOOM, and 4.00 BLOOM are needed, the fee included; "
+            + "a further 3.99999764 BLOOM can be spent after the next block");
 
         using var app = new TestApp(_node);
         var paying = app.Run("pay", KeyPath, TestBlocks.Bob.ToString(), "1", "--no-wait");

@@ -199,10 +199,11 @@ public sealed class PayOnceTests : IDisposable
         Assert.Equal((2, 0), (await Pay("1", options), Payments));
 
     [Fact]
-    public async Task A_dry_run_as_json_can_be_sent_and_send_tells_sent_from_final_and_rejected()
+    public async Task Send_tells_sent_from_final_and_rejected()
     {
-        var raw = (string)(await AsJson(0, "pay", KeyPath, TestBlocks.Bob.ToString(), "1", "--dry-run"))["raw"]!;
-        var rival = (string)(await AsJson(0, "pay", KeyPath, TestBlocks.Bob.ToString(), "2", "--dry-run"))["raw"]!;
+        using var api = await _app.Connect();
+        using var wallet = new BloomWallet(api, _key);
+        var (raw, rival) = (await Sign(Bloom), await Sign(2 * Bloom));
         Assert.Equal("sent", (string?)(await AsJson(0, "send", raw))["state"]);
         Assert.Equal("rejected", (string?)(await AsJson(1, "send", rival))["state"]);
 
@@ -213,6 +214,9 @@ public sealed class PayOnceTests : IDisposable
         Assert.Equal("sent", (string?)(await AsJson(0, "send", raw))["state"]);
         _node.Confirm = _ => new(2, 3);
         Assert.Equal("final", (string?)(await AsJson(0, "send", raw))["state"]);
+
+        async Task<string> Sign(ulong amount) =>
+            Convert.ToHexStringLower((await wallet.Sign(new WalletOrder(new Payee(TestBlocks.Bob, amount)))).Transaction.Bytes.Span);
 
         async Task<JsonNode> AsJson(int code, params string[] arguments)
         {
@@ -227,7 +231,6 @@ public sealed class PayOnceTests : IDisposable
     {
         for (var coin = 0; coin < 1200; coin++) _node.Own(_key.Address, Bloom);
         Assert.Equal((0, "not sent", "1600.00000000 BLOOM"), (await Pay("1600", "--dry-run"), _app.Fact("state"), _app.Fact("amount")));
-        Assert.Contains("no signed transaction", _app.Error, StringComparison.Ordinal);
         Assert.Equal((1, 0), (await Pay("1700", "--dry-run"), Payments));
     }
 

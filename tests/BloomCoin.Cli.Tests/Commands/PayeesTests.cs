@@ -20,6 +20,7 @@ public sealed class PayeesTests : IDisposable
     private readonly FakeNode _node = new([.. Chain.Select(block => block.Bytes.ToArray())]);
     private readonly PrivateKey _key = TestBlocks.VectorKey(0);
     private readonly TestApp _app;
+    private Block _tip = Chain[^1];
 
     public PayeesTests()
     {
@@ -80,6 +81,67 @@ public sealed class PayeesTests : IDisposable
     }
 
     [Fact]
+    public async Task A_changed_table_is_compared_by_address_with_all_that_the_id_and_its_rest_have_paid()
+    {
+        _node.Own(_key.Address, 50 * Bloom);
+        _node.Own(_key.Address, 50 * Bloom);
+        await Pay("--yes");
+        Mine();
+        Save(("1.5", "INV-42"), ("2.5", ""), ("7", ""));
+        Assert.Equal(Sent, await Pay("--yes", "--rest"));
+        Mine();
+        Assert.Equal(0, await _app.RunInTime("order", $"{_key.Address}", "March"));
+        Assert.Contains("3 payees are paid", _app.Output, StringComparison.Ordinal);
+
+        Save(("1.5", "INV-43"), ("2.5", ""), ("7", ""));
+        Assert.Equal(1, await Pay("--yes"));
+        Assert.EndsWith("no address of this command lacks anything", _app.Error.TrimEnd(), StringComparison.Ordinal);
+
+        Save(("1.6", "INV-42"), ("2.5", ""), ("7", ""));
+        Assert.Equal((1, 2), (await Pay("--yes"), Payments));
+        Assert.Matches($"missing +{TestBlocks.Bob} 0.10000000 BLOOM: paid 11.00000000, asked 11.10000000", _app.Error);
+        Assert.Matches("3 payees are paid; .* bloom cancel .* 'March#rest2', and if that ends with 0, .* new --id", _app.Error);
+    }
+
+    [Fact]
+    public async Task A_job_that_repeats_its_rest_pays_nothing_after_the_id_that_it_prints_is_cancelled()
+    {
+        _node.Own(_key.Address, 5 * Bloom);
+        await Pay("--yes");
+        Mine();
+        Save(("1.5", "INV-42"), ("2.5", ""), ("70", ""));
+        Assert.Equal(1, await Pay("--yes", "--rest"));
+        Assert.Contains("this payment has the id March#rest1", _app.Error, StringComparison.Ordinal);
+
+        _node.Own(_key.Address, 500 * Bloom);
+        var cancelling = _app.Run("cancel", _app.PathOf("my.key"), "March#rest1");
+        await _app.Time.SkipPauses(until: () => _node.Waiting.Count > 0);
+        Mine();
+        await _app.Time.SkipPauses(until: () => cancelling.IsCompleted);
+        Assert.Equal((0, 1, 2), (await cancelling, await Pay("--yes", "--rest"), Payments));
+        Assert.EndsWith("shows who is paid; pay only what you still owe under a new --id", _app.Error.TrimEnd(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_cancellation_ends_with_1_only_if_somebody_is_paid()
+    {
+        string[] cancel = ["cancel", _app.PathOf("my.key"), "March"];
+        string[] draft = [.. cancel, "--draft", _app.PathOf("cancel.json")];
+        Assert.Equal((2, 2), (await _app.RunInTime(cancel), await _app.RunInTime(draft)));   // the key has no coin for the fee
+        _node.Own(_key.Address, 5 * Bloom);
+        await Pay("--yes");
+        Mine();
+        Assert.Equal((1, 1), (await _app.RunInTime(cancel), await _app.RunInTime(draft)));
+    }
+
+    [Theory, InlineData("--rest"), InlineData("--again=2")]
+    public async Task Neither_a_rest_nor_a_repeat_is_drafted(string option)
+    {
+        Assert.Equal(2, await _app.Run("pay", $"{_key.Address}", "--file", Table, "--id=March", "--draft", _app.PathOf("d.json"), option));
+        Assert.Contains("--draft cannot be combined with --rest or --again", _app.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Without_a_name_a_table_is_never_begun_and_one_that_was_begun_is_finished_once()
     {
         _node.Own(_key.Address, 50 * Bloom);
@@ -137,7 +199,7 @@ public sealed class PayeesTests : IDisposable
     {
         _node.Own(_key.Address, 3 * Bloom);
         Assert.Equal(1, await Pay("--yes"));
-        Assert.Equal("bloom: 1 spendable output holds 3.00000000 coins, and 4.00000276 are needed, the fee included", _app.Error.TrimEnd());
+        Assert.Equal("bloom: the balance is 3.00 BLOOM, and 4.00000276 BLOOM are needed, the fee included", _app.Error.TrimEnd());
         Assert.False(File.Exists(Journal));
     }
 
@@ -229,7 +291,7 @@ public sealed class PayeesTests : IDisposable
 
     private void Mine()
     {
-        _node.Add(TestBlocks.On(Chain[^1], 1, Assert.Single(_node.Waiting)).Bytes.ToArray());
+        _node.Add((_tip = TestBlocks.On(_tip, 1, Assert.Single(_node.Waiting))).Bytes.ToArray());
         _node.Waiting.Clear();
     }
 

@@ -20,7 +20,7 @@ public sealed class ChainGrainTests : IAsyncLifetime
     {
         var tip = await _cluster.Chain.GetTip();
         Assert.Equal((TestBranch.Parameters.GenesisHash, 0), (tip.Hash, tip.Height));
-        Assert.Equal(new ChainIdentity("test", TestBranch.Parameters.GenesisHash), await _cluster.Chain.GetIdentity());
+        Assert.Equal(new ChainIdentity("test", TestBranch.Parameters.GenesisHash) { Symbol = "BLOOM" }, await _cluster.Chain.GetIdentity());
     }
 
     [Fact]

@@ -47,7 +47,7 @@ public sealed class BackupTests(PostgreSqlServer server) : IDisposable
         Assert.Equal(["203.0.113.7"], (await VerbOutput.Json(again, "bans")).GetProperty("bans").EnumerateArray().Select(ban => ban.GetProperty("address").GetString()));
         await Eventually.True("the payment is pending again", async () =>
             (await VerbOutput.Json(again, "mempool")).GetProperty("transactions").EnumerateArray().Select(one => one.GetProperty("txid").GetString()).SequenceEqual([payment]));
-        await new Payer(again, Path.Combine(_folder.FullName, "again.key")).SignAndSend("2");
+        await new Payer(again, Path.Combine(_folder.FullName, "again.key")).SignAndSend(2);
     }
 
     [Fact, Trait("Needs", "PostgreSQL")]

@@ -43,7 +43,7 @@ public sealed class PythonPayerTests(ShopNode shop) : IAsyncLifetime
     public async Task Runs_that_share_only_the_key_pay_once_and_a_cancelled_id_is_never_paid()
     {
         Assert.All(await Task.WhenAll(Pay("one"), Pay("one"), Pay(" one\r")), run => Assert.Equal(0, run.Code));
-        Assert.Equal((1, "one is paid"), await Run(["one", "cancel"]));
+        Assert.Equal((5, "one is paid"), await Run(["one", "cancel"]));
         Assert.Equal((0, "two is cancelled"), await Run(["two", "cancel"]));
         Assert.Equal((1, "two is cancelled"), await Pay("two"));
         Assert.Equal(1, await shop.BalanceOf(_payee.Address));

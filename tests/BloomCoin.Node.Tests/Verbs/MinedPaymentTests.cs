@@ -2,11 +2,12 @@ using System.Net.Http.Json;
 using System.Runtime.Versioning;
 using System.Text.Json.Nodes;
 using BloomCoin.Chain;
+using BloomCoin.Keys;
 using BloomCoin.Node.Tests.Processes;
 
 namespace BloomCoin.Node.Tests.Verbs;
 
-/// <summary>Mines on a network of its own, pays to another key, and waits for the block with the payment, using only commands.</summary>
+/// <summary>Mines on a network of its own, pays to another key, and waits for the block with the payment.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Trait("Needs", "Time")]
 public sealed class MinedPaymentTests
@@ -22,13 +23,13 @@ public sealed class MinedPaymentTests
         await using var node = await HostedNode.Start(sealer with { More = [.. sealer.More, "--Bloom:Mining:Miners=3"] });
         await Eventually.True("a reward can be spent", async () => await Spendable(node, miner) >= Rewards.First);
 
-        var payment = await VerbOutput.Facts(node, "pay", file, friend, "1.5", "--fee", "1000", "--dry-run");
-        Assert.Equal("1.50000000 BLOOM", payment["amount"]);
-        Assert.Equal("accepted", (await VerbOutput.Facts(node, "send", payment["raw"]))["state"]);
+        Assert.Equal("1.50000000 BLOOM", (await VerbOutput.Facts(node, "pay", file, friend, "1.5", "--dry-run"))["amount"]);
+        var (txid, raw) = await Payer.Sign(node, network.Keys[0], new Payee(Hash256.Parse(friend), 150_000_000), PaymentFee.Fixed(1000));
+        Assert.Equal("accepted", (await VerbOutput.Facts(node, "send", raw))["state"]);
         await Eventually.True("the payment is in a block", async () => await Spendable(node, friend) == 150_000_000);
         await Eventually.True("the mempool is empty", async () => (await VerbOutput.Json(node, "mempool")).GetProperty("count").GetInt32() == 0);
-        await ItsBlockIsFound(node, payment["txid"]);
-        await ItMayBeSentAgain(node, payment["raw"]);
+        await ItsBlockIsFound(node, txid);
+        await ItMayBeSentAgain(node, raw);
     }
 
     private static async Task ItMayBeSentAgain(TestNode node, string raw)

@@ -1,6 +1,7 @@
 using BloomCoin.Chain;
 using BloomCoin.Keys;
 using BloomCoin.Node.Tests.Processes;
+using BloomCoin.Wallet;
 
 namespace BloomCoin.Node.Tests.Verbs;
 
@@ -22,12 +23,27 @@ internal sealed class Payer
 
     public Task<IReadOnlyDictionary<string, string>> Pay(params string[] options) => VerbOutput.Facts(_node, Words(options));
 
-    /// <summary>Pays without an id. On mainnet, a second order would wait for the block of the first.</summary>
-    public async Task<IReadOnlyDictionary<string, string>> SignAndSend(params string[] options)
+    /// <summary>Signs a payment without an id, and does not submit it.</summary>
+    public static async Task<(string Txid, string Raw)> Sign(TestNode node, PrivateKey key, Payee payee, PaymentFee? fee = null)
     {
-        var signed = await Pay([.. options, "--dry-run"]);
-        await VerbOutput.Facts(_node, "send", signed["raw"]);
-        return signed;
+        using var api = new NodeApi(new Uri($"http://{node.Ports.HttpEndpoint}"), token: null, TimeProvider.System);
+        using var wallet = new BloomWallet(api, key);
+        var signed = (await wallet.Sign(new WalletOrder(payee) { Fee = fee })).Transaction;
+        return ($"{signed.Id}", Convert.ToHexStringLower(signed.Bytes.Span));
+    }
+
+    public async Task<(string Txid, string Raw)> Sign(ulong coins, PaymentFee? fee = null)
+    {
+        using var key = ReferenceBalances.Key(0);
+        return await Sign(_node, key, new Payee(_recipient, coins * Constants.UnitsPerBloom), fee);
+    }
+
+    /// <summary>Pays without an id, and returns the txid. On mainnet, a second order would wait for the block of the first.</summary>
+    public async Task<string> SignAndSend(ulong coins, PaymentFee? fee = null)
+    {
+        var (txid, raw) = await Sign(coins, fee);
+        await VerbOutput.Facts(_node, "send", raw);
+        return txid;
     }
 
     public Task<(int Code, string Line)> Try(params string[] options) => Bloom.Run(_node, Words(options));

@@ -1,3 +1,4 @@
+using BloomCoin.Keys;
 using BloomCoin.Node.Tests.Processes;
 
 namespace BloomCoin.Node.Tests.Verbs;
@@ -17,16 +18,15 @@ public sealed class PaymentVerbTests
 
         var first = await payer.Pay("1.5", "--fee-rate", "2");
         Assert.Equal(("1.50000000 BLOOM", "0.00000472 BLOOM", "1"), (first["amount"], first["fee"], first["inputs"]));
-        var second = await payer.SignAndSend("1000", "--fee", "1000");   // spends many outputs, but none of the first
-        Assert.Equal("0.00001000 BLOOM", second["fee"]);
+        var second = await payer.SignAndSend(1000, PaymentFee.Fixed(1000));   // spends many outputs, but none of the first
         await CheckRefusals(node, payer);
-        await CheckMempool(node, first["txid"], second["txid"]);
+        await CheckMempool(node, first["txid"], second);
     }
 
     private static async Task CheckRefusals(TestNode node, Payer payer)
     {
-        var one = (await payer.Pay("1", "--dry-run"))["raw"];
-        var other = (await payer.Pay("2", "--dry-run"))["raw"];   // spends the same outputs
+        var one = (await payer.Sign(1)).Raw;
+        var other = (await payer.Sign(2)).Raw;   // spends the same outputs
 
         var forged = Convert.FromHexString(one);
         forged[8 + 36] ^= 1;   // the first byte of the first signature

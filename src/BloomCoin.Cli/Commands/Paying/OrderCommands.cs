@@ -12,13 +12,15 @@ namespace BloomCoin.Cli.Commands.Paying;
 public static class OrderCommands
 {
     private const string OrderDescription = """
-        Shows whether a key has paid an id, and whom. The command pays nothing. It ends with 0 if all payees are paid, with 4 if the payment
-        or cancellation is not final or not complete, and otherwise with 1. An unknown id can still be paid; bloom cancel rules that out.
+        Shows whether a key has paid an id, and whom, also by --rest. The command pays nothing. It ends with 0 if all payees are paid, with
+        4 if the payment or cancellation is not final or not complete, and otherwise with 1. An unknown id can still be paid; bloom cancel
+        rules that out.
         """;
 
     private const string CancelDescription = """
-        Cancels what an id has not paid yet, unless the payment becomes final first, and says who is paid. The command ends with 0 if
-        nobody was paid, and with 1 if somebody was. A cancellation costs a fee, and the id can never be paid afterwards.
+        Cancels what an id has not paid yet, unless the payment becomes final first, and says who is paid. That includes a --rest that has
+        begun. The command ends with 0 if nobody was paid or ever will be, and with 1 if somebody was: then a new --rest can still pay the
+        others. After any other exit code, repeat the command. A cancellation costs a fee.
 
         A payment that the node holds will probably be made. Only after it has waited a minute can a cancellation replace it, for a little
         more than twice its fee.
@@ -52,37 +54,64 @@ public static class OrderCommands
         var command = new Verb("cancel", CancelDescription, "bloom cancel my.key refund-42") { file, id, rate, journal, draft, json };
         command.SetAction(async (parsed, cancellation) =>
         {
-            var (path, name) = (parsed.GetRequiredValue(file), parsed.GetRequiredValue(id));
+            var (path, name, asJson) = (parsed.GetRequiredValue(file), parsed.GetRequiredValue(id), parsed.GetValue(json));
             var fee = parsed.GetValue(rate) is { } units ? PaymentFee.PerByte(units) : (PaymentFee?)null;
-            if (parsed.GetValue(draft) is { } target)
-            {
-                return await DraftOption.WithWallet(context, node, parsed, journal, path, (_, wallet) => DraftFiles.Write(
-                    context, target, () => wallet.DraftCancellation(name, fee, cancellation), "this id is paid or cancelled",
-                    parsed.GetValue(json)), cancellation);
-            }
+            OrderStatus? ended = null;
+            var target = parsed.GetValue(draft);
+            var code = target is null
+                ? await Cancel()
+                : await DraftOption.WithWallet(context, node, parsed, journal, path, (_, wallet) => Draft(wallet, target), cancellation);
+            return ended is null ? Undecided(code) : EndCancellation(context, name, ended, asJson, advisesRest: target is null);
 
-            var (opened, fault) = PayCommand.Open(context, path);
-            using var key = opened;
-            if (key is null) return context.End(ExitCode.Unusable, fault!);
-            return await NodeCommand.Run(context, node, parsed, api => Explain(context, async () =>
+            Task<int> Draft(BloomWallet wallet, string into) => Explain(context, async () =>
             {
-                using var wallet = new BloomWallet(api, key, journal.Open(parsed, path))
+                var status = await wallet.FindOrder(name, cancellation);
+                if (status.State is not (OrderState.Unknown or OrderState.Open))
                 {
-                    OnNote = line => context.Error.WriteLine($"bloom: {line}"),
-                };
-                var status = await wallet.Cancel(name, fee, cancellation);
-                Print(context, $"{name} is {OrderFacts.NameOf(status.State)}", name, status, parsed.GetValue(json));
-                return status.State switch
+                    ended = status;
+                    await context.Error.WriteLineAsync("bloom: this id is paid or cancelled already, so there is nothing to sign");
+                    return ExitCode.Done;
+                }
+
+                return await DraftFiles.Write(
+                    context, into, () => wallet.DraftCancellation(name, fee, cancellation), "this id is paid or cancelled", asJson);
+            });
+
+            async Task<int> Cancel()
+            {
+                var (opened, fault) = PayCommand.Open(context, path);
+                using var key = opened;
+                if (key is null) return context.End(ExitCode.Unusable, fault!);
+                return await NodeCommand.Run(context, node, parsed, api => Explain(context, async () =>
                 {
-                    OrderState.Cancelled => ExitCode.Done,
-                    OrderState.PartlyPaid => context.End(
-                        ExitCode.Refused, $"{status.Summarise()}; to pay only the others, repeat its bloom pay with --rest"),
-                    _ => ExitCode.Refused,
-                };
-            }), cancellation);
+                    using var wallet = new BloomWallet(api, key, journal.Open(parsed, path))
+                    {
+                        OnNote = line => context.Error.WriteLine($"bloom: {line}"),
+                    };
+                    ended = await wallet.Cancel(name, fee, cancellation);
+                    return ExitCode.Done;
+                }), cancellation);
+            }
         });
         return command;
     }
+
+    /// <summary>Prints the result of a cancellation, and returns its exit code. Only here does 1 arise: somebody is paid.</summary>
+    internal static int EndCancellation(CommandContext context, string id, OrderStatus status, bool asJson, bool advisesRest = false)
+    {
+        Print(context, $"{DraftFiles.Escape(id)} is {OrderFacts.NameOf(status.State)}", id, status, asJson);
+        return status switch
+        {
+            { State: OrderState.Cancelled } => ExitCode.Done,
+            { State: OrderState.Unknown or OrderState.Open } => ExitCode.NotFinal,
+            { State: OrderState.PartlyPaid, NextRest: not null } when advisesRest => context.End(
+                ExitCode.Refused, $"{status.Summarise()}; to pay only the others, repeat its bloom pay with --rest"),
+            _ => ExitCode.Refused,
+        };
+    }
+
+    /// <summary>Returns the exit code of a cancellation that has no result. The id can still be paid, so the code must not be 1.</summary>
+    internal static int Undecided(int code) => code == ExitCode.Refused ? ExitCode.Unusable : code;
 
     /// <summary>Returns what is wrong with an id; null if nothing is.</summary>
     internal static string? CheckId(string id) => id.Length > BloomWallet.MaxIdLength || id.Trim().Trim('\ufeff').Trim().Length == 0

@@ -25,7 +25,7 @@ public sealed class PayCommand
 
         With --file, the command pays everybody in a table with the columns address, amount and reference, saved as CSV. A table needs an
         --id. The command says what it has read, and asks. Nobody is paid while a line has a fault, or while the table can be read in two
-        ways. If an id has paid only some rows and has ended, --rest pays the others.
+        ways. If an id has paid only some rows and has ended, --rest pays the others, until the id of that rest is cancelled.
         """;
 
     private const string Example = "bloom pay my.key 5914d7dd76d26e99bc263bc9fa339db314efd7b21db8913d218bbe78e393f4b4 1.5 --id refund-42";
@@ -67,8 +67,7 @@ public sealed class PayCommand
 
     private readonly Option<bool> _dryRun = new("--dry-run")
     {
-        Description = "Print the signed transaction without submitting it. You can submit it later with bloom send. "
-            + "With --file, or if coins must be joined first, print only what would be paid.",
+        Description = "Print what would be paid, and the fee. Nothing is signed: to submit a payment later, use --draft.",
     };
 
     private readonly ReferenceOption _reference = new();
@@ -157,6 +156,8 @@ public sealed class PayCommand
             : !Has(_table) && (Has(_columns.Address) || Has(_columns.Amount) || Has(_columns.Ignored)) ? "a column needs --file"
             : Has(_draft) && (!Has(_id) || Has(_dryRun) || Has(_wait) || Has(_noWait))
                 ? "--draft needs --id, and cannot be combined with --dry-run, --wait or --no-wait"
+            : Has(_draft) && (Has(_rest) || Has(_again))
+                ? "--draft cannot be combined with --rest or --again: give a correction an --id of its own, and only the missing amounts"
             : Has(_rest) && !(Has(_table) && Has(_id)) ? "--rest needs --file and --id"
             : Has(_table) && (hasAddress || Has(_reference) || Has(_fee))
                 ? "--file cannot be combined with an address, --reference or --fee"

@@ -110,14 +110,21 @@ internal sealed record PaySession(CommandContext Context, NodeApi Node, PrivateK
         ? text
         : $"'{text.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 
-    /// <summary>Returns the line for a failure, with what the user can do about it.</summary>
+    /// <summary>Prints a failure with what the user can do about it, and returns the exit code.</summary>
     /// <param name="failure">The failure.</param>
     /// <param name="id">The id of the order.</param>
     /// <param name="order">The order.</param>
     /// <param name="repeat">What completes an undecided order.</param>
-    public string Explain(PaymentException failure, string id, WalletOrder order, string repeat) => failure switch
+    public int Refuse(PaymentException failure, string id, WalletOrder order, string repeat)
     {
-        { Failure: PaymentFailure.OtherOrder or PaymentFailure.Cancelled } => $"{failure.Message}; {Advise(failure.Order, id, order)}",
+        if (failure.Failure is not (PaymentFailure.OtherOrder or PaymentFailure.Cancelled))
+            return Context.End(CodeOf(failure), Explain(failure, id, order, repeat));
+        if (!order.PaysAll) Differences.Print(Context, order.Payees, failure.Order);
+        return Context.End(ExitCode.Refused, $"{failure.Message}; {Advise(failure.Order!, id, order)}");
+    }
+
+    private string Explain(PaymentException failure, string id, WalletOrder order, string repeat) => failure switch
+    {
         { Failure: PaymentFailure.Vanished, LacksSigners: false } =>
             $"{failure.Message}: {repeat}, with a higher --fee-rate; or {Command("cancel", id)}",
         { Payees: > 0, Order: { } status } when failure.Payees < order.Payees.Count =>
@@ -135,19 +142,26 @@ internal sealed record PaySession(CommandContext Context, NodeApi Node, PrivateK
     };
 
     /// <summary>Returns what to do about an id that is used. It advises to pay all payees only if all or none of them are paid.</summary>
-    private string Advise(OrderStatus? status, string id, WalletOrder order)
+    private string Advise(OrderStatus status, string id, WalletOrder order)
     {
-        var lookUp = $"{Command("order", id)} shows who is paid, and a new --id pays whatever you still owe";
-        if (status is null) return lookUp;
         var (rest, named) = (Rest.Of(order.Payees, status.Paid), Options.Id is null ? $"--id {Marks.DeriveId(order)} " : "");
-        var payRest = $"repeat the command with {named}--rest to pay only the others";
-        var then = order.PaysAll || rest.Strangers.Count > 0 ? lookUp : payRest;
+        var payRest = order.PaysAll || rest.Strangers.Count > 0 ? null : $"repeat the command with {named}--rest to pay only the others";
         if (status.State == OrderState.Open)
-            return $"to finish it, repeat it with the first table; or stop it with {Command("cancel", id)}, and then {then}";
-        if (Options.PaysRest) return status.Paid.Count == 0 && id == Options.IdOf(order) ? "repeat the command without --rest" : then;
-        return status.Paid.Count == 0 ? Options.HowToPayAgain
-            : rest is { Unpaid: [], Strangers: [] } ? $"these are all payees of this command; {Options.HowToPayAgain}"
-            : then;
+        {
+            return $"to finish it, repeat the command that has begun it; or stop it with {Command("cancel", id)}, and then "
+                + (payRest ?? "repeat this command to see what is missing");
+        }
+
+        if (status.Paid.Count == 0) return Options.PaysRest ? "repeat the command without --rest" : Options.HowToPayAgain;
+        if (rest is { Unpaid: [], Strangers: [] })
+            return "these are all payees of this command" + (Options.PaysRest ? "" : $"; {Options.HowToPayAgain}");
+        if (payRest is not null && status.NextRest is not null) return payRest;
+
+        // A job that repeats --rest could pay the missing rows too, unless its next id is used up.
+        var first = status.NextRest is { } next ? $"rule out a --rest with {Command("cancel", next)}, and if that ends with 0, " : "";
+        var isMissing = order.PaysAll || Rest.Compare(order.Payees, status.Paid).Exists(one => one.Paid < one.Asked);
+        return $"{Command("order", id)} shows who is paid; "
+            + (isMissing ? $"{first}pay only what you still owe under a new --id" : "no address of this command lacks anything");
     }
 
     private string Command(string verb, string id) => $"bloom {verb} {Quote(Options.KeyFile)} {Quote(id)}";

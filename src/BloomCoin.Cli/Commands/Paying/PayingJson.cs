@@ -11,7 +11,7 @@ namespace BloomCoin.Cli.Commands.Paying;
 /// <param name="Payees">The number of payees; in a dry run of a table, of those that are not paid yet.</param>
 /// <param name="Amount">What they get.</param>
 /// <param name="Fee">The sum of the fees, with <see cref="JoinFee"/>; null if one is unknown.</param>
-/// <param name="Transactions">The transactions: one for one payee, and none in a dry run of a table or with joins.</param>
+/// <param name="Transactions">The transactions: one for one payee, and none in a dry run.</param>
 internal sealed record PaidFacts(
     string State, string From, int Payees, UInt128 Amount, UInt128? Fee, IReadOnlyList<PaidPartFacts> Transactions)
 {
@@ -26,25 +26,23 @@ internal sealed record PaidFacts(
     /// <summary>What this command has spent on joining small coins; null for nothing.</summary>
     public UInt128? JoinFee { get; init; }
 
-    public static PaidFacts Of(Payout payout, Hash256 payer, bool isDry) => new(
-        isDry ? NotSent : payout.IsFinal ? "final" : "sent",
+    public static PaidFacts Of(Payout payout, Hash256 payer) => new(
+        payout.IsFinal ? "final" : "sent",
         payer.ToString(),
         payout.Parts.Sum(part => part.Count),
         payout.Parts.Aggregate(UInt128.Zero, (sum, part) => sum + part.Amount),
         payout.Parts.Aggregate((UInt128?)payout.JoinFee, (sum, part) => sum + part.Fee),
-        [.. payout.Parts.Select(part => PaidPartFacts.Of(part, isDry))])
+        [.. payout.Parts.Select(PaidPartFacts.Of)])
     { Repeated = payout.IsRepeated, JoinFee = payout.JoinFee > 0 ? payout.JoinFee : null };
 }
 
 /// <summary>One transaction of a payment.</summary>
-/// <param name="Raw">Its bytes as hexadecimal digits in a dry run; otherwise null.</param>
 internal sealed record PaidPartFacts(
-    string Txid, int Payees, UInt128 Amount, ulong? Fee, UInt128 Change, int Inputs, int Bytes, BlockPlaceFacts? Block, string? Raw)
+    string Txid, int Payees, UInt128 Amount, ulong? Fee, UInt128 Change, int Inputs, int Bytes, BlockPlaceFacts? Block)
 {
-    public static PaidPartFacts Of(PayoutPart part, bool isDry) => new(
+    public static PaidPartFacts Of(PayoutPart part) => new(
         part.Transaction.Id.ToString(), part.Count, part.Amount, part.Fee, part.Change, part.Transaction.Inputs.Count,
-        part.Transaction.Bytes.Length,
-        part.Block, isDry ? Convert.ToHexStringLower(part.Transaction.Bytes.Span) : null);
+        part.Transaction.Bytes.Length, part.Block);
 }
 
 /// <summary>What bloom order and bloom cancel print with --json.</summary>
@@ -52,13 +50,15 @@ internal sealed record PaidPartFacts(
 /// <param name="Paid">The payees of the final transactions.</param>
 /// <param name="Pending">The payees of the others.</param>
 /// <param name="UnsentParts">The number of transactions that the order still needs.</param>
+/// <param name="NextRest">The id under which --rest can still pay; null if no rest can begin now.</param>
 internal sealed record OrderFacts(
     string Id, string State, IReadOnlyList<string> Txids, BlockPlaceFacts? Block, IReadOnlyList<VerifiedPayeeFacts> Paid,
-    IReadOnlyList<VerifiedPayeeFacts> Pending, int UnsentParts)
+    IReadOnlyList<VerifiedPayeeFacts> Pending, int UnsentParts, string? NextRest)
 {
     public static OrderFacts Of(string id, OrderStatus status) => new(
         id, NameOf(status.State), [.. status.Transactions.Select(txid => $"{txid}")], status.Block,
-        [.. status.Paid.Select(VerifiedPayeeFacts.Of)], [.. status.Pending.Select(VerifiedPayeeFacts.Of)], status.UnsentParts);
+        [.. status.Paid.Select(VerifiedPayeeFacts.Of)], [.. status.Pending.Select(VerifiedPayeeFacts.Of)], status.UnsentParts,
+        status.NextRest);
 
     public static string NameOf(OrderState state) => JsonNamingPolicy.SnakeCaseLower.ConvertName($"{state}");
 }

@@ -44,7 +44,7 @@ internal sealed class SinglePayment(PaySession session, WalletOrder payee, IPaym
         }
         catch (PaymentException failure)
         {
-            return _context.End(PaySession.CodeOf(failure), session.Explain(failure, Id, _order, Repeat));
+            return session.Refuse(failure, Id, _order, Repeat);
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested && !_options.IsDry)
         {
@@ -52,7 +52,7 @@ internal sealed class SinglePayment(PaySession session, WalletOrder payee, IPaym
         }
         catch (SignerException failure)
         {
-            return _context.End(ExitCode.Unusable, _options.IsDry ? failure.Message : $"{failure.Message}; {Repeat}");
+            return _context.End(ExitCode.Unusable, $"{failure.Message}; {Repeat}");
         }
         catch (InvalidDataException damaged)
         {
@@ -64,28 +64,19 @@ internal sealed class SinglePayment(PaySession session, WalletOrder payee, IPaym
         }
     }
 
-    /// <summary>Prints the signed transaction. A payment that must join coins first has none yet, so its plan is printed.</summary>
+    /// <summary>Prints what would be paid. Nothing is signed, because anybody could send signed bytes, and no id could stop them.</summary>
     private async Task<int> DryRun(BloomWallet wallet, CancellationToken cancellation)
     {
-        try
+        var plan = await wallet.Estimate(PaySession.NewId(), _order, cancellation);
+        if (plan.Refusal is { } refusal) return _context.End(ExitCode.Refused, refusal);
+        session.WarnOfFee(plan);
+        var facts = new PaidFacts(PaidFacts.NotSent, session.Key.Address.ToString(), 1, plan.Amount, plan.Fee, []);
+        return _options.AsJson ? _context.Report(null, facts, PayingJson.Default.PaidFacts) : _context.Report(null, sheet =>
         {
-            var signed = new Payout([await wallet.Sign(_order, cancellation)]);
-            if (await session.EstimateFee(_order, cancellation) is { } estimate) session.WarnOfFee(estimate);
-            return Print(signed, change: null, sheet => Write(sheet, signed));
-        }
-        catch (PaymentException)
-        {
-            if (await wallet.Estimate(PaySession.NewId(), _order, cancellation) is not { Refusal: null } plan) throw;
-            session.Note("this payment joins small coins first, so there is no signed transaction for bloom send");
-            session.WarnOfFee(plan);
-            var facts = new PaidFacts(PaidFacts.NotSent, session.Key.Address.ToString(), 1, plan.Amount, plan.Fee, []);
-            return _options.AsJson ? _context.Report(null, facts, PayingJson.Default.PaidFacts) : _context.Report(null, sheet =>
-            {
-                sheet.Add("state", "not sent");
-                sheet.Add("amount", sheet.Coins(plan.Amount));
-                sheet.Add("fee", sheet.Coins(plan.Fee));
-            });
-        }
+            sheet.Add("state", "not sent");
+            WritePayee(sheet, plan.Amount);
+            sheet.Add("fee", sheet.Coins(plan.Fee));
+        });
     }
 
     private async Task<int> Pay(BloomWallet wallet, CancellationToken cancellation)
@@ -113,31 +104,32 @@ internal sealed class SinglePayment(PaySession session, WalletOrder payee, IPaym
             : _context.End(ExitCode.NotFinal, $"{part.Transaction.Id} is not final yet: {PaySession.Repeat}");
     }
 
-    private int Print(Payout payout, string? change, Action<FactSheet> asText) => _options.AsJson
-        ? _context.Report(
-            change, PaidFacts.Of(payout, session.Key.Address, _options.IsDry) with { Id = _options.IsDry ? null : Id },
-            PayingJson.Default.PaidFacts)
+    private int Print(Payout payout, string change, Action<FactSheet> asText) => _options.AsJson
+        ? _context.Report(change, PaidFacts.Of(payout, session.Key.Address) with { Id = Id }, PayingJson.Default.PaidFacts)
         : _context.Report(change, asText);
 
     private void Write(FactSheet sheet, Payout payout)
     {
         var part = payout.Parts[0];
-        var (transaction, to) = (part.Transaction, _order.Payees[0]);
+        var transaction = part.Transaction;
         sheet.Add("txid", transaction.Id.ToString());
-        sheet.Add(
-            "state", _options.IsDry ? $"not sent" : part.Block is { } block ? $"in block {block.Height}" : (FormattableString)$"sent");
+        sheet.Add("state", part.Block is { } block ? $"in block {block.Height}" : (FormattableString)$"sent");
         if (payout.IsRepeated)
             sheet.Add("repeated", $"{PaySession.DescribeRepeat(payout)}, and nothing more was paid; {_options.HowToPayAgain}");
-        if (_drawn is null && _options is { IsDry: false, Id: null }) sheet.Add("id", Id);
-        sheet.Add("from", sheet.Address(session.Key.Address));
-        sheet.Add("to", sheet.Address(to.Address));
-        sheet.Add("amount", sheet.Coins(part.Amount));
-        if (to.Reference is { } reference) sheet.Add("reference", reference);
+        if (_drawn is null && _options.Id is null) sheet.Add("id", Id);
+        WritePayee(sheet, part.Amount);
         if (part.Fee is { } fee) sheet.Add("fee", sheet.Coins(fee + payout.JoinFee));
         if (payout.JoinFee > 0) sheet.Add("joining", $"{sheet.Coins(payout.JoinFee)} of the fee");
         sheet.Add("change", sheet.Coins(part.Change));
         sheet.Add("inputs", $"{transaction.Inputs.Count}");
         sheet.Add("bytes", $"{transaction.Bytes.Length}");
-        if (_options.IsDry) sheet.Add("raw", Convert.ToHexStringLower(transaction.Bytes.Span));
+    }
+
+    private void WritePayee(FactSheet sheet, UInt128 amount)
+    {
+        sheet.Add("from", sheet.Address(session.Key.Address));
+        sheet.Add("to", sheet.Address(_order.Payees[0].Address));
+        sheet.Add("amount", sheet.Coins(amount));
+        if (_order.Payees[0].Reference is { } reference) sheet.Add("reference", reference);
     }
 }

@@ -28,6 +28,7 @@ internal sealed class TablePayment(PaySession session, string path, ColumnChoice
         if (table.Faults.Count > table.Ambiguities.Count || table.Payees.Count == 0) return table.Refuse(_context, path);
         var order = new WalletOrder(table.Payees) { Fee = _options.Fee, HasCheckedAddresses = true };
         var id = _options.IdOf(order);
+        var whole = (Id: id, Order: order);
         try
         {
             using var journal = _options.Count == 1 && Path.Exists(Journal) ? new TableJournal(path) : null;
@@ -43,7 +44,7 @@ internal sealed class TablePayment(PaySession session, string path, ColumnChoice
             }
 
             // Without a name, a table is only continued. Its payees cannot say whether a payment is meant again.
-            var before = _options is { Id: null, IsDry: false } ? await wallet.FindOrder(id, cancellation) : null;
+            var before = _options is { Id: null, IsDry: false } ? (await wallet.FindSeries(id, cancellation)).Orders[0] : null;
             if (before?.State == OrderState.Unknown && !isAmbiguous) return await PayUnderNewName(cancellation);
 
             // A payment that has begun settles the reading: the wallet continues it only with the same payees.
@@ -59,9 +60,15 @@ internal sealed class TablePayment(PaySession session, string path, ColumnChoice
             table.Refuse(_context, path);
             return _context.End(ExitCode.Unusable, "this table has a payment: name the same columns as before");
         }
+        catch (PaymentException failure) when (id != whole.Id && failure.Failure is PaymentFailure.OtherOrder or PaymentFailure.Cancelled)
+        {
+            // The failure knows only the rest, but any advice must count all that the id has paid.
+            failure.Order = await session.Node.FindOrder(session.Key.Address, whole.Id, cancellation);
+            return session.Refuse(failure, whole.Id, whole.Order, PaySession.Repeat);
+        }
         catch (PaymentException failure)
         {
-            return _context.End(PaySession.CodeOf(failure), session.Explain(failure, id, order, PaySession.Repeat));
+            return session.Refuse(failure, id, order, PaySession.Repeat);
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
@@ -150,7 +157,7 @@ internal sealed class TablePayment(PaySession session, string path, ColumnChoice
     private int Print(Payout payout, string id)
     {
         var change = $"{PaySession.VerbFor(payout)}: all payees in {path}";
-        var facts = PaidFacts.Of(payout, session.Key.Address, isDry: false) with { Id = id };
+        var facts = PaidFacts.Of(payout, session.Key.Address) with { Id = id };
         if (_options.AsJson) return _context.Report(change, facts, PayingJson.Default.PaidFacts);
         return _context.Report(change, sheet =>
         {

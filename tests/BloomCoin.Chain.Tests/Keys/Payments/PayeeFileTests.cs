@@ -27,8 +27,8 @@ public sealed class PayeeFileTests
         { Encoding.UTF8.GetBytes(Accented)[..^5], "its letters are not in UTF-8" },
         { Encoding.Unicode.GetBytes($"{Alice};1"), "UTF-16 without a byte order mark" },
         { Encoding.BigEndianUnicode.GetBytes($"{Alice};1"), "UTF-16 without a byte order mark" },
-        { Encoding.Unicode.GetBytes($"\ufeff{Accented}")[..^1], "damaged letters, or is cut off" },
-        { [.. Encoding.Unicode.GetBytes($"\ufeff{Accented}"), 0x00, 0xd8, 0x41, 0x00], "damaged letters, or is cut off" },
+        { Encoding.Unicode.GetBytes($"\ufeff{Accented}")[..^1], "cut off within a letter" },
+        { [.. Encoding.Unicode.GetBytes($"\ufeff{Accented}"), 0x00, 0xd8, 0x41, 0x00], "its letters are not in UTF-8" },
     };
 
     [Theory, MemberData(nameof(Undecodable))]
@@ -103,9 +103,35 @@ public sealed class PayeeFileTests
     [InlineData("PK\u0003\u0004", "it is a workbook: save the table as CSV")]
     public void A_file_that_is_no_table_of_payees_is_refused(string text, string fault) => Assert.Equal([fault], PayeeFile.Read(Utf8(text)).Faults);
 
-    [Fact]   // they could be letters of any alphabet
-    public void Letters_in_an_older_encoding_are_refused() => Assert.Equal(
-        ["its letters are not in UTF-8: save it as \"CSV UTF-8\""], PayeeFile.Read(Encoding.Latin1.GetBytes($"address;amount;reference\n{Alice};1;Müller")).Faults);
+    [Theory]   // they could be letters of any alphabet
+    [InlineData("Zoë;ADDRESS;7,25;Müller"), InlineData("Zoe;ADDRESS;7\u00a0000;"), InlineData("Zoe;bloom:ADDRESS?reference=Müller;7;")]
+    public void A_letter_of_an_older_encoding_is_a_fault_in_a_cell_that_is_used(string row) => Assert.Equal(
+        ["line 2: its letters are not in UTF-8: save the table as \"CSV UTF-8\""],
+        ReadLatin($"name;address;amount;reference\n{row}").Faults);
+
+    [Theory]
+    [InlineData("name;address;amount\r\nZoë;ADDRESS;7,25\r\n"), InlineData("Löhne März\naddress;amount;prénom\nADDRESS;7,25;Zoë")]
+    [InlineData("name;address;amount\nÉmile;ADDRESS;7,25")]
+    public void A_letter_of_an_older_encoding_does_not_matter_elsewhere(string table)
+    {
+        var file = ReadLatin(table);
+        Assert.Empty(file.Faults);
+        Assert.Equal(725_000_000ul, Assert.Single(file.Payees).Amount);
+    }
+
+    [Theory]
+    [InlineData("address;amount (£)\nADDRESS;7"), InlineData("Amounts in £\naddress;amount\nADDRESS;7")]
+    [InlineData("address;amount;unit\nADDRESS;7;£"), InlineData("address;amount;x\nADDRESS;7;£")]
+    [InlineData("address;amount;net\nADDRESS;7;£6"), InlineData("address;amount;total\nADDRESS;7;6\u00a0£")]
+    [InlineData("name;address;amount\nZoe;ADDRESS;7\n· Zoe;ADDRESS;8")]
+    public void A_sign_that_stops_a_table_in_UTF_8_stops_it_in_an_older_encoding_too(string table)
+    {
+        Assert.NotEmpty(PayeeFile.Read(Utf8(table.Replace("ADDRESS", $"{Alice}", StringComparison.Ordinal))).Faults);
+        Assert.NotEmpty(ReadLatin(table).Faults);
+    }
+
+    private static PayeeFile ReadLatin(string table) =>
+        PayeeFile.Read(Encoding.Latin1.GetBytes(table.Replace("ADDRESS", $"{Alice}", StringComparison.Ordinal)));
 
     private static PayeeFile Read(params string[] amounts) => PayeeFile.Read(Utf8("address;amount;reference\n" + string.Concat(amounts.Select((amount, i) => $"{Alice};{amount};{i}\n"))));
 

@@ -54,7 +54,7 @@ public sealed class PaymentTests
     [Fact]
     public void Insufficient_funds_are_reported_with_the_available_and_the_needed_amount() => AssertRefused(
         PaymentFault.InsufficientFunds,
-        "2 spendable outputs hold 5.00000000 coins, and 5.00000001 are needed, the fee included",
+        "the balance is 5.00 coins, and 5.00000001 coins are needed, the fee included",
         [Purses.Coin(2 * Bloom, 1), Purses.Coin(3 * Bloom, 2)],
         5 * Bloom,
         PaymentFee.Fixed(1));
@@ -62,8 +62,8 @@ public sealed class PaymentTests
     [Fact]
     public void Coins_that_cost_more_than_they_are_worth_do_not_count() => AssertRefused(
         PaymentFault.InsufficientFunds,
-        "1 spendable output holds 1.00000000 coins (2 more are worth less than the fee for spending them), "
-        + "and 1.00000156 are needed, the fee included",
+        "the balance is 1.00000199 coins (with 2 outputs that are worth less than the fee for spending them), "
+        + "and 1.00000156 coins are needed, the fee included",
         [Purses.Coin(Bloom, 1), Purses.Coin(100, 2), Purses.Coin(99, 3)],
         Bloom,
         PaymentFee.PerByte(1));
@@ -71,7 +71,7 @@ public sealed class PaymentTests
     [Fact]
     public void An_empty_purse_pays_nothing() => AssertRefused(
         PaymentFault.InsufficientFunds,
-        "0 spendable outputs hold 0.00000000 coins, and 0.00000001 are needed, the fee included",
+        "the balance is 0.00 coins, and 0.00000001 coins are needed, the fee included",
         [],
         1,
         PaymentFee.Fixed(0));
@@ -102,7 +102,7 @@ public sealed class PaymentTests
 
     [Fact]
     public void Insufficient_funds_in_many_coins_are_reported_with_the_total_sum() => AssertRefused(
-        PaymentFault.InsufficientFunds, "all spendable outputs hold 0.01200000 coins, and 1.00000000 are needed, the fee included",
+        PaymentFault.InsufficientFunds, "the balance is 0.012 coins, and 1.00 coins are needed, the fee included",
         Hoard(1200), Bloom, PaymentFee.Fixed(0));
 
     [Fact]   // anyone can send tiny outputs to an address
