@@ -57,11 +57,14 @@ public sealed partial class BloomWallet
     public async Task<OrderDraft?> Draft(string id, WalletOrder order, CancellationToken cancellation = default) =>
         await (await OpenDraft(id, order, cancellation)).Pay(order);
 
-    /// <summary>Writes the cancellation of an id into a draft.</summary>
+    /// <summary>Writes the cancellation of an id into a draft; or that of its rest, if the id has ended and the rest is open.</summary>
     /// <returns>Null if the id is paid or cancelled already: <see cref="FindOrder"/> says which.</returns>
     /// <exception cref="PaymentException">The address cannot pay the fee.</exception>
-    public async Task<OrderDraft?> DraftCancellation(string id, PaymentFee? fee = null, CancellationToken cancellation = default) =>
-        await (await OpenDraft(id, DraftContent.OwnOrder(_key.Address), cancellation)).Cancel(fee);
+    public async Task<OrderDraft?> DraftCancellation(string id, PaymentFee? fee = null, CancellationToken cancellation = default)
+    {
+        var last = (await FindSeries(id, cancellation)).LastId;
+        return await (await OpenDraft(last, DraftContent.OwnOrder(_key.Address), cancellation)).Cancel(fee);
+    }
 
     /// <summary>Writes a change of signers into a draft. Enough of the present and new signers sign it, and every added key.</summary>
     /// <returns>Null if the address has these signers.</returns>
@@ -75,7 +78,7 @@ public sealed partial class BloomWallet
             : null;
 
     /// <summary>Submits a signed draft, and returns when its id is final. Needs no key, and may be repeated by anybody.</summary>
-    /// <returns>For a cancellation, whether it has come in time. Any other result is <see cref="OrderState.Paid"/>.</returns>
+    /// <returns>For a cancellation, what <see cref="FindOrder"/> says afterwards. Otherwise <see cref="OrderState.Paid"/>.</returns>
     /// <exception cref="PaymentException">
     /// Signatures are missing, the draft must be written anew, the id is cancelled or has another order, or the node keeps failing.
     /// </exception>
@@ -90,7 +93,12 @@ public sealed partial class BloomWallet
 
         var sender = new DraftSender(Payer, draft, rounds, cancellation);
         var run = new PaymentRun(Payer, draft.Id, draft.Content.Order, journaled: null, rounds, cancellation, sender);
-        if (draft.Cancels) return await run.Cancel();
+        if (draft.Cancels)
+        {
+            await run.Cancel();
+            return await FindOrder(draft.Id, cancellation);
+        }
+
         RequireRecord(await run.Pay(TimeSpan.MaxValue), draft.Id, draft.NewSigners);
         return run.Status!;
     }

@@ -142,6 +142,21 @@ public sealed partial class SignersTests
         Assert.StartsWith("it has no receipt", draft.CheckNetwork(plain));
     }
 
+    [Fact]
+    public async Task A_cancellation_in_a_draft_stops_the_open_rest_of_its_id_and_its_result_has_all_who_are_paid()
+    {
+        var wallet = await Share(2, 3, 500 * Coin);
+        var late = Sign((await Open().DraftCancellation("wages"))!, 1, 2);
+        await wallet.Pay("wages", Bob);
+        await _node.Submit(Sign((await Open().Draft("wages#rest1", Table(250)))!, 1, 2).Attach(0), default);
+
+        var draft = Sign((await Open().DraftCancellation("wages"))!, 1, 2);
+        Assert.Equal(("wages#rest1", OrderState.Open), (draft.Id, (await Open().Submit(late)).State));
+        await Open().Submit(draft);
+        var status = await Open().Submit(late);
+        Assert.Equal((OrderState.PartlyPaid, 201), (status.State, status.Paid.Count));
+    }
+
     [Theory, InlineData("utf-8"), InlineData("utf-16"), InlineData("utf-16BE")]
     public async Task A_draft_is_read_in_the_encoding_of_its_byte_order_mark(string name)
     {

@@ -73,6 +73,16 @@ public sealed class DraftCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task A_cancellation_that_is_not_made_does_not_end_as_if_the_id_were_paid()
+    {
+        Assert.Equal(2, await _app.Run("cancel", Key, "one", "--fee-rate", "100000", "--draft", Draft));
+        Assert.Contains("would be enough", _app.Error, StringComparison.Ordinal);
+        Assert.Equal((0, 2), (await _app.Run("cancel", Key, "one", "--draft", Draft), await _app.Run("submit", Draft)));
+        Assert.Contains("must be signed", _app.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("never", _app.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_repeated_rekey_needs_the_password_only_once()
     {
         using PrivateKey plain = PrivateKey.Generate(), next = plain.For(_key.Address);

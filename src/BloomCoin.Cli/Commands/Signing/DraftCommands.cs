@@ -75,14 +75,26 @@ public static class DraftCommands
         {
             var (draft, fault) = DraftFiles.Read(parsed.GetRequiredValue(file));
             if (draft is null) return context.End(ExitCode.Unusable, fault!);
-            return await NodeCommand.Run(
-                context, node, parsed, api => Submit(context, api, draft, parsed.GetValue(json), cancellation), cancellation);
+            var asJson = parsed.GetValue(json);
+            OrderStatus? status = null;
+            var code = await NodeCommand.Run(context, node, parsed, async api =>
+            {
+                (status, var failed) = await Submit(context, api, draft, cancellation);
+                return failed;
+            }, cancellation);
+            if (status is null) return draft.Cancels ? OrderCommands.Undecided(code) : code;
+            if (draft.Cancels) return OrderCommands.EndCancellation(context, draft.Id, status, asJson);
+            if (draft.NewSigners is { } signers && !asJson)
+                return context.End(ExitCode.Done, $"the change to {signers} is final{status.Block.Describe()}");
+            OrderCommands.Print(context, $"{DraftFiles.Escape(draft.Id)} is {OrderFacts.NameOf(status.State)}", draft.Id, status, asJson);
+            return status.State == OrderState.Paid ? ExitCode.Done : ExitCode.Refused;
         });
         return command;
     }
 
-    private static async Task<int> Submit(
-        CommandContext context, NodeApi api, OrderDraft draft, bool asJson, CancellationToken cancellation)
+    /// <summary>Returns the final status; or else the exit code, after it has said why.</summary>
+    private static async Task<(OrderStatus? Status, int Code)> Submit(
+        CommandContext context, NodeApi api, OrderDraft draft, CancellationToken cancellation)
     {
         using var wallet = new BloomWallet(api, draft.Payer, keys: [])
         {
@@ -90,20 +102,17 @@ public static class DraftCommands
         };
         try
         {
-            var status = await wallet.Submit(draft, cancellation);
-            if (draft.NewSigners is { } signers && !asJson)
-                return context.End(ExitCode.Done, $"the change to {signers} is final{status.Block.Describe()}");
-            OrderCommands.Print(context, $"{DraftFiles.Escape(draft.Id)} is {OrderFacts.NameOf(status.State)}", draft.Id, status, asJson);
-            return status.State == (draft.Cancels ? OrderState.Cancelled : OrderState.Paid) ? ExitCode.Done : ExitCode.Refused;
+            return (await wallet.Submit(draft, cancellation), ExitCode.Done);
         }
         catch (PaymentException failure)
         {
             var isOpen = failure.Failure is PaymentFailure.NoAnswer or PaymentFailure.Vanished;
-            return context.End(PaySession.CodeOf(failure), DraftFiles.Escape(failure.Message) + (isOpen ? $": {PaySession.Repeat}" : ""));
+            var line = DraftFiles.Escape(failure.Message) + (isOpen ? $": {PaySession.Repeat}" : "");
+            return (null, context.End(PaySession.CodeOf(failure), line));
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
-            return context.End(ExitCode.Stopped, $"stopped, but a node may have the order: {PaySession.Repeat}");
+            return (null, context.End(ExitCode.Stopped, $"stopped, but a node may have the order: {PaySession.Repeat}"));
         }
     }
 

@@ -116,6 +116,7 @@ internal static class DraftFiles
     /// <summary>Writes who has signed, and what comes next.</summary>
     public static void DescribeState(FactSheet sheet, OrderDraft draft, string path)
     {
+        sheet.Add("signers", $"{draft.Signers}, as the author says");
         foreach (var key in draft.Signers.Keys.Union(draft.NewSigners?.Keys ?? []))
             sheet.Add(draft.SignedBy.Contains(key) ? "signed" : "not signed", sheet.Address(key));
         sheet.Add("next", draft.Missing is { } missing ? $"bloom sign {path} KEY --network FILE, by {missing}" : $"bloom submit {path}");

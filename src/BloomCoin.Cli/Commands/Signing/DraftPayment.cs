@@ -15,7 +15,15 @@ internal sealed class DraftPayment(CommandContext context, BloomWallet wallet, P
 {
     public Task<int> Write(WalletOrder order, CancellationToken cancellation) => DraftFiles.Write(context, path, async () =>
     {
-        return await wallet.Draft(options.IdOf(order), order with { Fee = options.Fee }, cancellation);
+        try
+        {
+            return await wallet.Draft(options.IdOf(order), order with { Fee = options.Fee }, cancellation);
+        }
+        catch (PaymentException taken) when (!order.PaysAll)
+        {
+            Differences.Print(context, order.Payees, taken.Order);
+            throw;
+        }
     }, "this id is paid", options.AsJson);
 
     public async Task<int> WriteTable(NodeApi api, string file, ColumnChoice columns, CancellationToken cancellation)
