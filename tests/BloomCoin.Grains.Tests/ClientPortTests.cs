@@ -25,6 +25,8 @@ public sealed class ClientPortTests
     /// <summary>The port of the silo, and another one. No socket is involved.</summary>
     private static readonly IPEndPoint Own = new(IPAddress.Loopback, 30000), Other = new(IPAddress.Loopback, 30001);
 
+    private static long _ids;
+
     [Fact]
     public async Task Calls_pass_until_the_first_frame_that_no_application_sends()
     {
@@ -36,6 +38,7 @@ public sealed class ClientPortTests
             Message(Request, GrainId.Create("sys.client", "another"), 5), Message(Request | HasNewPlaces, Application, 5),
             Message(Request, Application, 5, Manifest, Other), Message(Request, Application, 5, Manifest),
             Message(Request, Application, 5, GrainId.Create("sys.svc.any", "any"), Own), Message(Request, Application, 5, Application),
+            [.. Message(Request, Application, 5, id: 1), .. Message(Request, Application, 5, id: 1)],
             Message(Request, Application, 5, GrainId.Create("peer", new string('k', ClientPort.MaxName + 1))),
         ];
         for (var seed = 0; seed < 200; seed++)
@@ -82,14 +85,79 @@ public sealed class ClientPortTests
 
         ClientPort Open(byte[][] frames) => new(
             new Transport(PipeReader.Create(new ReadOnlySequence<byte>([.. frames.SelectMany(frame => frame)])), new Pipe().Writer),
-            Codec, Own, names);
+            Codec, Own, names, new OpenCalls(time).Connect()!);
+    }
+
+    [Fact]
+    public async Task Calls_beyond_the_room_of_a_connection_are_read_only_as_answers_are_written_and_read()
+    {
+        const int Room = OpenCalls.MaxBytesOfConnection / OpenCalls.LeastBytes, StillRuns = 0x40_0000;
+        var (time, random) = (new FakeTimeProvider(), new Random(1));
+        var answers = new Pipe(new PipeOptions(pauseWriterThreshold: 4096, resumeWriterThreshold: 1));
+        byte[][] calls = [Preamble(Application), .. Enumerable.Range(1, Room + 3).Select(id => Message(Request, Application, 5, id: id))];
+        var input = new Pipe(new PipeOptions(pauseWriterThreshold: 0));
+        await input.Writer.WriteAsync(calls.SelectMany(call => call).ToArray());
+        using var account = new OpenCalls(time).Connect()!;
+        var port = new ClientPort(new Transport(input.Reader, answers.Writer), Codec, Own, new NamedGrains(time), account);
+        await Expect(port.ReadAsync().AsTask(), calls[..(Room + 1)]);
+
+        var next = port.ReadAsync().AsTask();
+        Write(Preamble(Silo), Message(Response | StillRuns, Silo, 30, id: 1), Message(Response, Silo, 0, id: Room + 9));
+        Assert.False(account.TryReserve(1));
+        Write(Message(Response, Silo, 100, id: 2));
+        await Expect(next, calls[Room + 1]);
+
+        Write(Message(Response, Silo, 5000, id: 1));
+        var flush = port.Output.FlushAsync().AsTask();
+        next = port.ReadAsync().AsTask();
+        Assert.False(next.IsCompleted);
+        answers.Reader.AdvanceTo((await answers.Reader.ReadAsync()).Buffer.End);
+        await flush;
+        await Expect(next, calls[Room + 2]);
+
+        time.Advance(OpenCalls.Lifetime);
+        await Expect(port.ReadAsync().AsTask(), calls[Room + 3]);
+
+        void Write(params byte[][] frames)
+        {
+            foreach (var piece in frames.SelectMany(frame => frame).Chunk(random.Next(1, 30))) port.Output.Write(piece);
+        }
+
+        async Task Expect(Task<ReadResult> reading, params byte[][] frames)
+        {
+            time.Advance(OpenCalls.Pause);
+            var buffer = (await reading).Buffer;
+            Assert.Equal(frames.SelectMany(frame => frame), buffer.ToArray());
+            port.AdvanceTo(buffer.End);
+        }
+    }
+
+    [Fact]
+    public void All_connections_share_the_room_and_a_closed_one_frees_only_what_it_has_not_sent()
+    {
+        var time = new FakeTimeProvider();
+        var calls = new OpenCalls(time);
+        var all = Enumerable.Range(0, OpenCalls.MaxConnections).Select(_ => calls.Connect()!).ToList();
+        Assert.Null(calls.Connect());
+        Assert.True(all[0].TryReserve(OpenCalls.MaxBytes / 2) && all[0].TryOpen(1) && all[1].TryReserve(OpenCalls.MaxBytes / 2));
+
+        all[0].Dispose();
+        using var later = calls.Connect()!;
+        Assert.False(later.TryReserve(1));
+        all[1].Dispose();
+        Assert.True(later.TryReserve(OpenCalls.MaxBytes / 2));
+        Assert.False(all[2].TryReserve(1));
+        time.Advance(OpenCalls.Lifetime);
+        Assert.True(all[2].TryReserve(1));
     }
 
     /// <summary>Consumes each frame when it is complete, as Orleans does, and expects it unchanged.</summary>
     private static async Task Receive(byte[][] frames, Random random)
     {
         var pipe = new Pipe(new PipeOptions(readerScheduler: PipeScheduler.Inline, useSynchronizationContext: false));
-        var port = new ClientPort(new Transport(pipe.Reader, pipe.Writer), Codec, Own, new NamedGrains(new FakeTimeProvider()));
+        var time = new FakeTimeProvider();
+        using var calls = new OpenCalls(time).Connect()!;
+        var port = new ClientPort(new Transport(pipe.Reader, pipe.Writer), Codec, Own, new NamedGrains(time), calls);
         var pieces = new Queue<byte[]>(frames.SelectMany(frame => frame).Chunk(random.Next(1, 1 << random.Next(1, 10))));
         for (var next = 0; next < frames.Length;)
         {
@@ -108,12 +176,12 @@ public sealed class ClientPortTests
         return [.. BitConverter.GetBytes(preamble.Length), .. preamble];
     }
 
-    private static byte[] Message(uint flags, GrainId sender, int body, GrainId? target = null, IPEndPoint? silo = null)
+    private static byte[] Message(uint flags, GrainId sender, int body, GrainId? target = null, IPEndPoint? silo = null, long? id = null)
     {
         var header = new ArrayBufferWriter<byte>();
         var writer = Writer.Create(header, session: null!);
         writer.WriteUInt32(flags);
-        writer.WriteInt64(7);
+        writer.WriteInt64(id ?? -Interlocked.Increment(ref _ids));
         IdSpanCodec.WriteRaw(ref writer, sender.Type.Value);
         IdSpanCodec.WriteRaw(ref writer, sender.Key);
         target ??= GrainId.Create("chain", "0");

@@ -38,7 +38,12 @@ public sealed class ClientPort : PipeReader, IDuplexPipe
     private readonly Serializer _serializer;
     private readonly IPEndPoint _own;
     private readonly NamedGrains _names;
+    private readonly OpenCalls.Account _calls;
+    private readonly ClientAnswers _answers;
     private ReadOnlySequence<byte> _buffer;
+
+    /// <summary>Whether the next frame must wait until open calls are answered, or until the client has read answers.</summary>
+    private bool _lacksRoom;
 
     /// <summary>The client; null until the preamble is complete.</summary>
     private GrainId? _client;
@@ -46,21 +51,26 @@ public sealed class ClientPort : PipeReader, IDuplexPipe
     /// <summary>The length of the checked frames at the start of the buffer.</summary>
     private long _checked;
 
-    internal ClientPort(IDuplexPipe transport, Serializer serializer, IPEndPoint own, NamedGrains names) =>
-        (_input, Output, _serializer, _own, _names) = (transport.Input, transport.Output, serializer, own, names);
+    internal ClientPort(IDuplexPipe transport, Serializer serializer, IPEndPoint own, NamedGrains names, OpenCalls.Account calls)
+    {
+        (_input, _serializer, _own, _names, _calls) = (transport.Input, serializer, own, names, calls);
+        _answers = new ClientAnswers(transport.Output, calls);
+    }
 
     public PipeReader Input => this;
 
-    public PipeWriter Output { get; }
+    public PipeWriter Output => _answers;
 
     /// <summary>Adds the check to the connections of clients. Call it after TLS was added.</summary>
-    public static void Guard(IConnectionBuilder connections) => connections.Use(next => connection =>
+    /// <remarks>The port waits where a client exceeds a limit, so the transport must stop reading when its buffer is full.</remarks>
+    public static void Guard(IConnectionBuilder connections) => connections.Use(next => async connection =>
     {
         var services = connections.ApplicationServices;
+        using var calls = services.GetRequiredService<OpenCalls>().Connect() ?? throw Refusal("has found all connections in use");
         connection.Transport = new ClientPort(
             connection.Transport, services.GetRequiredService<Serializer>(),
-            services.GetRequiredService<ILocalSiloDetails>().GatewayAddress.Endpoint, services.GetRequiredService<NamedGrains>());
-        return next(connection);
+            services.GetRequiredService<ILocalSiloDetails>().GatewayAddress.Endpoint, services.GetRequiredService<NamedGrains>(), calls);
+        await next(connection);
     });
 
     public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
@@ -68,11 +78,23 @@ public sealed class ClientPort : PipeReader, IDuplexPipe
         while (true)
         {
             var result = await _input.ReadAsync(cancellationToken);
-            _buffer = result.Buffer;
-            if (CheckFrames() is { } admitted)
+            (_buffer, _lacksRoom) = (result.Buffer, false);
+            var unread = _answers.Unread;
+            if (CheckFrames(mayOpen: unread is null) is { } admitted)
             {
                 await admitted.WaitAsync(cancellationToken);
                 return new ReadResult(_buffer.Slice(0, _checked), result.IsCanceled, isCompleted: false);
+            }
+
+            if (_lacksRoom)
+            {
+                // Orleans must get the checked calls first, because their answers make the room.
+                if (_checked > 0 || result.IsCanceled) return new ReadResult(_buffer.Slice(0, _checked), result.IsCanceled, false);
+                if (result.IsCompleted) return new ReadResult(_buffer.Slice(0, 0), isCanceled: false, isCompleted: true);
+                _input.AdvanceTo(_buffer.Start);
+                var pause = _calls.WaitForRoom(cancellationToken);
+                await (unread is null ? pause : Task.WhenAny(unread, pause));
+                continue;
             }
 
             if (_client is not null || result.IsCompleted || result.IsCanceled) return result;
@@ -99,11 +121,11 @@ public sealed class ClientPort : PipeReader, IDuplexPipe
 
     /// <summary>Checks the complete frames, because Orleans reads no others. Stops after one that must wait.</summary>
     /// <returns>The wait of the last checked frame; null if all complete frames are checked, and none waits.</returns>
-    private Task? CheckFrames()
+    private Task? CheckFrames(bool mayOpen)
     {
         var frames = new SequenceReader<byte>(_buffer);
         frames.Advance(_checked);
-        while ((_client is null ? CheckPreamble(ref frames) : CheckMessage(ref frames)) is { } name)
+        while ((_client is null ? CheckPreamble(ref frames) : CheckMessage(ref frames, mayOpen)) is { } name)
         {
             _checked = frames.Consumed;
             if (_names.Admit(name) is { IsCompleted: false } admitted) return admitted;
@@ -127,12 +149,17 @@ public sealed class ClientPort : PipeReader, IDuplexPipe
         return name.ToHashCode();
     }
 
-    /// <summary>Returns the hash of the names in a message; null while it is incomplete. Orleans refuses a body above its limit.</summary>
-    private int? CheckMessage(ref SequenceReader<byte> frames)
+    /// <summary>Returns the hash of the names in a message; null while it is incomplete, or lacks room.</summary>
+    private int? CheckMessage(ref SequenceReader<byte> frames, bool mayOpen)
     {
         if (!frames.TryReadLittleEndian(out int headerLength) || !frames.TryReadLittleEndian(out int bodyLength)) return null;
-        Require(headerLength is > 0 and <= MaxHeader && bodyLength >= 0, "has sent an invalid length");
-        return frames.TryReadExact(headerLength, out var header) && frames.TryReadExact(bodyLength, out _) ? CheckHeader(header) : null;
+        Require(
+            headerLength is > 0 and <= MaxHeader && bodyLength is >= 0 and <= OpenCalls.MaxBytesOfConnection - MaxHeader,
+            "has sent an invalid length");
+        _lacksRoom = !mayOpen || !_calls.TryReserve(headerLength + bodyLength);
+        return !_lacksRoom && frames.TryReadExact(headerLength, out var header) && frames.TryReadExact(bodyLength, out _)
+            ? CheckHeader(header)
+            : null;
     }
 
     private int CheckHeader(ReadOnlySequence<byte> bytes)
@@ -143,7 +170,7 @@ public sealed class ClientPort : PipeReader, IDuplexPipe
         // The node asks clients nothing, so an answer could only stand in for that of a silo.
         Require((flags & Direction) is Request or OneWay, "has sent an answer instead of a call");
         Require((flags & HasNewPlaces) == 0, "has named the silo of a grain");
-        header.ReadInt64();
+        Require(_calls.TryOpen(header.ReadInt64()), "has used the id of an open call");
         var sender = new GrainId(new GrainType(IdSpanCodec.ReadRaw(ref header)), IdSpanCodec.ReadRaw(ref header));
         Require(sender == _client, "has called in the name of a silo or of another client");
         var target = new GrainId(new GrainType(IdSpanCodec.ReadRaw(ref header)), IdSpanCodec.ReadRaw(ref header));

@@ -4,13 +4,17 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using BloomCoin.Abstractions;
 using BloomCoin.Abstractions.Gateways;
+using BloomCoin.Grains.Access;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Node.Hosting;
 using BloomCoin.Node.Tests.Processes;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Npgsql;
+using Orleans.Configuration;
 
 namespace BloomCoin.Node.Tests.Cluster;
 
@@ -38,6 +42,31 @@ public sealed class SiloPortTests(PostgreSqlServer server) : IDisposable
 
         Assert.False(await Greets(node, handshake: null));
         await AssertDialsNoStranger(node);
+    }
+
+    [Fact]
+    public async Task A_client_gets_sockets_with_limited_buffers_and_its_answers_make_room_for_further_calls()
+    {
+        using var store = NodeStore.Sqlite();
+        IConnectionSocketFeature? ofKestrel = null;
+        await using var node = await HostedNode.Start(new NodeSettings(store)
+        {
+            Services = services => services.Configure<SiloConnectionOptions>(ports => ports.ConfigureGatewayInboundConnection(
+                port => port.Use(next => connection =>
+                {
+                    ofKestrel = connection.Features.Get<IConnectionSocketFeature>();
+                    return next(connection);
+                }))),
+        });
+        await using var client = await ConnectedClient.To(node.Ports.ClientAddress);
+        var chain = client.Grains.GetGrain<IChainGrain>(0);
+
+        // If answers freed no room, the last calls would time out before the first ones expire.
+        await Parallel.ForAsync(
+            0, (OpenCalls.MaxBytesOfConnection / OpenCalls.LeastBytes) + 1000, new ParallelOptions { MaxDegreeOfParallelism = 500 },
+            async (_, _) => await chain.GetTip());
+
+        Assert.NotNull(ofKestrel);
     }
 
     [Fact, Trait("Needs", "PostgreSQL")]

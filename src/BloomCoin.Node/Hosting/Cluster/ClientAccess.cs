@@ -16,7 +16,8 @@ internal static class ClientAccess
         silo.Services.AddSingleton<IIncomingGrainCallFilter>(services => new ClientRights(
             cluster.ClientRights, services.GetRequiredService<ChainParameters>(), TokensOf(http),
             services.GetRequiredService<ILogger<ClientRights>>()));
-        silo.Services.AddSingleton<NamedGrains>();
+        silo.Services.AddSingleton<NamedGrains>().AddSingleton<OpenCalls>();
+        ClientSockets.AddTo(silo.Services);
         silo.Configure<Orleans.Configuration.SiloConnectionOptions>(ports => ports.ConfigureGatewayInboundConnection(ClientPort.Guard));
         if (!ApprovesLocally(storage, cluster)) return;
         silo.Services.AddSingleton<LocalApprovals>();
