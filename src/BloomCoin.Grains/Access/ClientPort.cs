@@ -80,7 +80,7 @@ public sealed class ClientPort : PipeReader, IDuplexPipe
             var result = await _input.ReadAsync(cancellationToken);
             (_buffer, _lacksRoom) = (result.Buffer, false);
             var unread = _answers.Unread;
-            if (CheckFrames(mayOpen: unread is null) is { } admitted)
+            if (CheckFrames(mayOpen: unread is null) is var admitted && admitted != Task.CompletedTask)
             {
                 await admitted.WaitAsync(cancellationToken);
                 return new ReadResult(_buffer.Slice(0, _checked), result.IsCanceled, isCompleted: false);
@@ -120,8 +120,8 @@ public sealed class ClientPort : PipeReader, IDuplexPipe
     public static bool IsApplication(GrainId sender) => sender.IsClient() && !sender.Key.AsSpan().StartsWith("hosted-"u8);
 
     /// <summary>Checks the complete frames, because Orleans reads no others. Stops after one that must wait.</summary>
-    /// <returns>The wait of the last checked frame; null if all complete frames are checked, and none waits.</returns>
-    private Task? CheckFrames(bool mayOpen)
+    /// <returns>The wait of the last checked frame; complete if all complete frames are checked, and none waits.</returns>
+    private Task CheckFrames(bool mayOpen)
     {
         var frames = new SequenceReader<byte>(_buffer);
         frames.Advance(_checked);
@@ -131,7 +131,7 @@ public sealed class ClientPort : PipeReader, IDuplexPipe
             if (_names.Admit(name) is { IsCompleted: false } admitted) return admitted;
         }
 
-        return null;
+        return Task.CompletedTask;
     }
 
     /// <summary>Returns the hash of the client's name; null while the preamble is incomplete.</summary>

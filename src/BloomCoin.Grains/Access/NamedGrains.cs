@@ -19,12 +19,14 @@ public sealed class NamedGrains(TimeProvider time)
     private readonly TokenBucket _new = new(Burst, TimeSpan.FromSeconds(Burst / PerSecond), time);
 
     /// <summary>Records the hash of a name, and returns a task that ends when Orleans may see the name.</summary>
-    internal Task Admit(int name)
+    internal Task Admit(int name) => Reserve(name) is { Ticks: > 0 } wait ? Task.Delay(wait, time) : Task.CompletedTask;
+
+    private TimeSpan Reserve(int name)
     {
         using var locked = _lock.EnterScope();
-        if (_recent.Contains(name)) return Task.CompletedTask;
+        if (_recent.Contains(name)) return TimeSpan.Zero;
         if (_recent.Count == Remembered) _recent.Clear();
         _recent.Add(name);
-        return _new.Reserve() is { Ticks: > 0 } wait ? Task.Delay(wait, time) : Task.CompletedTask;
+        return _new.Reserve();
     }
 }

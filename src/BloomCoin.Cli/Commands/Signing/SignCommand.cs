@@ -84,8 +84,9 @@ public sealed class SignCommand
             {
                 // Each signature is saved at once, because the next key may fail.
                 if (signed.SignedBy.Contains(key.PublicKey)) continue;
-                (signed, fault) = DraftFiles.Save(path, signed.Sign(key));
-                if (signed is null) return context.End(ExitCode.Unusable, fault!);
+                var (saved, unsaved) = DraftFiles.Save(path, signed.Sign(key));
+                if (saved is null) return context.End(ExitCode.Unusable, unsaved!);
+                signed = saved;
             }
             catch (SignerException failure)
             {
