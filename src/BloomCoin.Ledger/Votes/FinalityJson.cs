@@ -32,7 +32,7 @@ internal static class FinalityJson
             writer.WriteBase64StringValue(value.ToArray());
     }
 
-    /// <summary>Keeps the stored format: a cause that 0.3.0 lacks is written as Restored, with the exact cause beside it.</summary>
+    /// <summary>Also reads the form of 0.15.0 and before, which stored some causes as Restored, with the exact cause beside it.</summary>
     internal sealed class WaitConverter : JsonConverter<SealerWait>
     {
         public override SealerWait Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
@@ -47,10 +47,7 @@ internal static class FinalityJson
         }
 
         public override void Write(Utf8JsonWriter writer, SealerWait value, JsonSerializerOptions options) => JsonSerializer.Serialize(
-            writer,
-            value.Cause <= WaitCause.LostWrites
-                ? new(value.Cause, value.Since, null, value.IsKeyNew, value.IsFirstStart, value.IsAfterStop)
-                : new(WaitCause.Restored, value.Since, value.Cause, value.IsKeyNew, value.IsFirstStart, value.IsAfterStop),
+            writer, new(value.Cause, value.Since, ExactCause: null, value.IsKeyNew, value.IsFirstStart, value.IsAfterStop),
             FinalityJsonContext.Default.WaitFields);
     }
 
