@@ -23,6 +23,9 @@ internal sealed partial class Mempool
     /// <summary>The claims of new blocks' transactions that the pool did not hold. Only the store knows their payers.</summary>
     private readonly List<ClaimRow> _foreignClaims = [];
 
+    /// <summary>The first inputs of new blocks' records of signers. The signers of their owners may have changed.</summary>
+    private readonly List<OutPoint> _recordInputs = [];
+
     /// <summary>The changes of the tip that the pool has not followed yet, oldest first.</summary>
     private readonly ConcurrentQueue<TipChange> _changes = new();
 
@@ -35,8 +38,8 @@ internal sealed partial class Mempool
     /// <summary>The bytes of clients' transactions that blocks have taken since the pool's last tip.</summary>
     private long _taken;
 
-    /// <summary>True if blocks that the pool has followed may have changed the signers of an address.</summary>
-    private bool _maySignersDiffer;
+    /// <summary>True if the pool has followed a reorganisation, which may have changed the signers of any address.</summary>
+    private bool _mayAllSignersDiffer;
 
     /// <summary>
     /// The first height of the rule of signers when the pool was last judged. A silo can hear of an amendment after later blocks.
@@ -167,6 +170,7 @@ internal sealed partial class Mempool
     {
         _decided.Clear();   // a reorganisation can have made them valid again
         _foreignClaims.Clear();
+        _recordInputs.Clear();
         (_pool, var returned, var storedAgain, var expired) = await _recovery.Run(tip, previous: _pool);
         if (expired > 0) _log.TransactionsExpired(expired);
         if (_pool.Count > 0) _log.MempoolRecovered(_pool.Count, tip.Height);
@@ -186,7 +190,7 @@ internal sealed partial class Mempool
         if (await _connected.Find(from, to, fork) is not { } blocks) return false;
 
         await foreach (var block in _connected.Read(blocks)) Confirm(block);
-        _maySignersDiffer |= fork is not null;
+        _mayAllSignersDiffer |= fork is not null;
         await RemoveInvalidated(to);
         if (fork is not null) _rebroadcast.AnnounceReturned(_pool, await _reorganisation.Run(_pool, to));
         if (to.Height < from.Height) await Remove([.. _pool.BestFirst.Where(held => held.ValidFrom > to.Height + 1)]);
@@ -207,7 +211,7 @@ internal sealed partial class Mempool
             }
 
             Confirm(transaction);
-            _maySignersDiffer |= SignerRecord.IsIn(transaction);
+            if (SignerRecord.IsIn(transaction)) _recordInputs.Add(transaction.Inputs[0].Spends);
             _traces.Confirmed(transaction.Id, block.Hash);
         }
 
@@ -232,14 +236,17 @@ internal sealed partial class Mempool
     private async Task RemoveInvalidated(ChainTip tip)
     {
         var signersFrom = _network.Definition?.SignersFrom;
-        var checksSigners = _pool.Count > 0 && (signersFrom != _signersFrom || (_maySignersDiffer && signersFrom is not null));
-        (_signersFrom, _maySignersDiffer) = (signersFrom, false);
+        var checksAll = signersFrom != _signersFrom || (_mayAllSignersDiffer && signersFrom is not null);
+        var checksSigners = _pool.Count > 0 && (checksAll || (_recordInputs.Count > 0 && signersFrom is not null));
+        OutPoint[]? records = checksAll ? null : [.. _recordInputs];
+        (_signersFrom, _mayAllSignersDiffer) = (signersFrom, false);
+        _recordInputs.Clear();
         if (_foreignClaims.Count == 0 && !checksSigners) return;
         var isDeleting = _decided.Count > 0;
         try
         {
             var claimants = _foreignClaims.Count > 0 ? await _admission.RemoveClaimants(_pool, _foreignClaims) : [];
-            var unsigned = checksSigners ? await _admission.RemoveUnsigned(_pool, tip) : [];
+            var unsigned = checksSigners ? await _admission.RemoveUnsigned(_pool, tip, records) : [];
             foreach (var lost in claimants.Concat(unsigned)) _decided.Enqueue(lost.Id);
         }
         catch

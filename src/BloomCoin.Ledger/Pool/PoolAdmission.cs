@@ -81,10 +81,17 @@ internal sealed class PoolAdmission(
     }
 
     /// <summary>Removes and returns the transactions that the signers at a tip have not signed, and their descendants.</summary>
-    public async Task<IReadOnlyCollection<PooledTransaction>> RemoveUnsigned(TransactionPool pool, ChainTip tip)
+    /// <param name="pool">The pool.</param>
+    /// <param name="tip">The tip.</param>
+    /// <param name="records">The first inputs of the new records, whose owners alone have changed; null if any address may have.</param>
+    public async Task<IReadOnlyCollection<PooledTransaction>> RemoveUnsigned(TransactionPool pool, ChainTip tip, OutPoint[]? records)
     {
-        var signers = await FindSigners(pool.BestFirst.SelectMany(held => held.Signers.Owners), tip);
-        var unsigned = pool.BestFirst.Where(held => !held.Signers.Hold(held.Transaction, signers)).ToList();
+        // An input is missing only if a reorganisation has undone it meanwhile. Its owner is then unknown.
+        var inputs = records is null ? null : await store.ReadCoins(records);
+        var changed = inputs is null || inputs.Contains(null) ? null : inputs.Select(input => input!.Value.Coin.Address).ToHashSet();
+        var affected = pool.BestFirst.Where(held => changed?.Overlaps(held.Signers.Owners) != false).ToList();
+        var signers = await FindSigners(affected.SelectMany(held => held.Signers.Owners), tip);
+        var unsigned = affected.FindAll(held => !held.Signers.Hold(held.Transaction, signers));
         return Displace([.. unsigned.SelectMany(held => pool.Remove(held.Id))]);
     }
 

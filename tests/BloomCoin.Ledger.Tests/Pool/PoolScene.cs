@@ -24,6 +24,9 @@ internal sealed class PoolScene(WriterScene chain, ChainParameters network)
 
     public WriterScene Chain => chain;
 
+    /// <summary>Records the mempool's questions about outputs, claims and signers.</summary>
+    public FailingStore Reads { get; } = new();
+
     /// <summary>Whether the mempool gets the blocks from the writer, as on one silo. Otherwise it reads them from the store.</summary>
     public bool GetsBlocks { get; set; }
 
@@ -51,7 +54,7 @@ internal sealed class PoolScene(WriterScene chain, ChainParameters network)
         Failing.Around(Kept, chain.Storage.Writers);
         await Failing.TakeOver("mempool");
         var pool = ((ScheduledPool)Mempool).Pool = new Mempool(
-            this, Failing, this, chain.Coins, chain.Store, new LocalSignatureChecks(_meters), chain.Writer.Verified, Network,
+            this, Failing, this, Reads.Around(chain.Coins), chain.Store, new LocalSignatureChecks(_meters), chain.Writer.Verified, Network,
             new MempoolLimits(), new MempoolMetrics(_meters), Time, new Random(1), chain.Log);
         _ = pool.ShowMetrics();
         chain.OnChange = change =>

@@ -53,6 +53,30 @@ public sealed class SignerChangeTests : IAsyncLifetime
         Assert.Equal(SubmitOutcome.Accepted, (await Submit(Spend(2, Second))).Outcome);
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_record_lets_the_mempool_check_only_the_payments_that_spend_from_its_address(bool getsBlocks)
+    {
+        var (other, miner) = (new Owner("other"), _scene.Miner);
+        var gift = miner.Key.Sign(Transaction.Create(
+            [new(new(Branch.Coinbase(1).Id, 0), default)], [.. Enumerable.Repeat(new TransactionOutput(5000, other.Address), 3)]));
+        await _scene.Append(Branch.Mine(1, gift), 21);
+        _scene.GetsBlocks = getsBlocks;
+        var unrelated = Spend(2, signers: null);
+        await Submit(unrelated);
+        _scene.Reads.Calls.Clear();
+        await _scene.Append(Branch.Mine(1, SetOther(0, new(1, [other.Address]))), 22);
+        await _scene.AssertHeld(unrelated.Id);
+        Assert.DoesNotContain(nameof(ICoinStore.ReadSignerRecords), _scene.Reads.Calls);
+
+        Assert.Equal(SubmitOutcome.Accepted, (await Submit(other.Pay(gift, fee: 1000, output: 1))).Outcome);
+        await _scene.Append(Branch.Mine(1, SetOther(2, First)), 23);
+        await _scene.AwaitHeld(unrelated.Id);
+
+        Transaction SetOther(uint output, SignerSet signers) => other.Key.Sign(Transaction.Create(
+            [new(new(gift.Id, output), default)],
+            [new Mark(output, 1).ToOutput(), new(1000, other.Address), .. SignerRecord.Write(signers)]));
+    }
+
     [Fact]
     public async Task A_pending_payment_stays_if_its_key_still_signs_and_a_forged_own_signature_is_still_blamed()
     {
