@@ -166,6 +166,9 @@ internal sealed class HistoryChanges(int start)
     /// <summary>The outputs of earlier blocks that these blocks spend.</summary>
     public IReadOnlyList<OutPoint> Spent => _spent;
 
+    /// <summary>The first output of each transaction of the blocks.</summary>
+    public IEnumerable<OutPoint> FirstOutputs => _makers.Keys.Select(txid => new OutPoint(txid, 0));
+
     /// <summary>The addresses that get a row for an output of the blocks.</summary>
     public IEnumerable<Hash256> Payees => _makers.Values
         .SelectMany(maker => maker.Outputs.Where((_, index) => HasRow(maker, index))).Select(output => output.Address).Distinct();

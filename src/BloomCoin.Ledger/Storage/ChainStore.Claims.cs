@@ -24,9 +24,8 @@ internal abstract partial class ChainStore
         SELECT h.bytes, y.bytes FROM branch b JOIN header h ON h.id = b.id JOIN body y ON y.header_id = b.id WHERE b.height > @height
         """;
 
-    public virtual async Task<StoredInputs> ReadInputs(
-        IReadOnlyList<OutPoint> outputs, IReadOnlyList<UInt128> names, CancellationToken cancellation = default) =>
-        new(outputs.Count == 0 ? [] : await ReadCoins(outputs, cancellation), MayBeClaimed: names.Count > 0);
+    public abstract Task<StoredInputs> ReadInputs(
+        IReadOnlyList<OutPoint> outputs, IReadOnlyList<UInt128> names, CancellationToken cancellation = default);
 
     public async Task<IReadOnlyList<TransactionPlace?>> ReadClaims(
         IReadOnlyList<PayerClaim> claims, CancellationToken cancellation = default)

@@ -17,7 +17,7 @@ internal abstract partial class ChainStore
         """;
 
     /// <summary>Sum and number of all unspent outputs after the block at a height. Returns no row if there were none yet.</summary>
-    protected const string SelectSupplyAt = """
+    internal const string SelectSupplyAt = """
         SELECT supply, supply_outputs FROM history WHERE height <= @height ORDER BY height DESC, position DESC LIMIT 1
         """;
 

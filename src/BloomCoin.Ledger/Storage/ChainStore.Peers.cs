@@ -94,7 +94,7 @@ internal abstract partial class ChainStore : IMempoolStore, IWriterStore, IReput
     public Task<IReadOnlyList<UndoneBlock>> ReadUndone(int count, CancellationToken cancellation = default) =>
         Read(db => db.All(SelectUndone, UndoneOf, ("@count", count)), cancellation);
 
-    public Task Change(WriterEpoch writer, MempoolChange change, CancellationToken cancellation = default) => Write(writer,
+    public Task Change(WriterEpoch writer, MempoolChange change, CancellationToken cancellation = default) => WriteMempool(writer,
     [
         .. ChangesOf(change.Added, change.Removed),
         .. change.Returned.Select(hash => new Statement(DeleteUndone, ("@hash", hash.ToArray()))),
@@ -151,6 +151,10 @@ internal abstract partial class ChainStore : IMempoolStore, IWriterStore, IReput
     /// <returns>The first value of the first result; null if no statement returns any.</returns>
     /// <exception cref="SupersededException">The epoch is not the newest. Nothing was written.</exception>
     protected abstract Task<object?> Write(WriterEpoch? writer, IReadOnlyList<Statement> statements, CancellationToken cancellation);
+
+    /// <summary>Writes like <see cref="Write"/>. A store whose mempool is in the chain's database keeps its recent rows here.</summary>
+    protected virtual Task WriteMempool(WriterEpoch writer, IReadOnlyList<Statement> statements, CancellationToken cancellation) =>
+        Write(writer, statements, cancellation);
 
     internal static async Task<bool> RequireEpoch(StoreSession db, WriterEpoch writer) =>
         await db.First(SelectEpoch, row => row.GetInt64(0), ("@writer", writer.Name)) == writer.Epoch ? true : throw new SupersededException(writer);

@@ -104,6 +104,8 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore, IDatabaseS
 
     protected abstract LedgerStatements Ledger { get; }
 
+    protected RowMemory Memory { get; } = new();
+
     public Task<bool> Append(ChainTip? expected, IReadOnlyList<StoredBlock> blocks, CancellationToken cancellation = default) =>
         Append(NoEpoch, expected, blocks, cancellation);
 

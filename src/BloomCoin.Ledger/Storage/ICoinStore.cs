@@ -17,8 +17,8 @@ public interface ICoinStore
     Task<IReadOnlyList<StoredCoin?>> ReadCoins(IReadOnlyList<OutPoint> outputs, CancellationToken cancellation = default);
 
     /// <summary>
-    /// Reads outputs like <see cref="ReadCoins"/>. A store that can tell in the same query that no payer has claimed any of some names
-    /// spares its caller <see cref="ReadClaims"/>.
+    /// Reads outputs like <see cref="ReadCoins"/>, and in the same query whether any payer may have claimed one of some names. Only then
+    /// does the caller need <see cref="ReadClaims"/>.
     /// </summary>
     Task<StoredInputs> ReadInputs(IReadOnlyList<OutPoint> outputs, IReadOnlyList<UInt128> names, CancellationToken cancellation = default);
 

@@ -22,16 +22,16 @@ internal sealed partial class PostgreSqlChainStore
 
     protected override Task<T> ReadAlike<T>(string question, Func<StoreSession, Task<T>> query, CancellationToken cancellation) =>
         source.Readers.Share<string, T>(
-            question, question, async (alike, end) => [.. Enumerable.Repeat(await source.Run(query, end), alike.Count)], cancellation);
+            question, question, async (alike, end) => [.. Enumerable.Repeat(await Run(query, end), alike.Count)], cancellation);
 
     protected override Task<IReadOnlyList<T>> ReadRows<T>(
         Statement query, Func<StoreSession, DbDataReader, T> read, CancellationToken cancellation) =>
         source.Readers.Share<RowQuery<T>, IReadOnlyList<T>>(
-            query.Sql, new(query, read), (queries, end) => source.Run(db => ReadTogether(db, queries), end), cancellation);
+            query.Sql, new(query, read), (queries, end) => Run(db => ReadTogether(db, queries), end), cancellation);
 
     protected override Task<AddressBalance?> FindBalance(Hash256 address, CancellationToken cancellation) =>
         source.Readers.Gather<Hash256, AddressBalance?>(
-            nameof(FindBalance), address, (addresses, end) => source.Run(db => FindBalances(db, addresses), end), cancellation);
+            nameof(FindBalance), address, (addresses, end) => Run(db => FindBalances(db, addresses), end), cancellation);
 
     /// <remarks>One statement for all, because starting it costs PostgreSQL several times as much as finding one balance.</remarks>
     private static async Task<AddressBalance?[]> FindBalances(StoreSession db, IReadOnlyList<Hash256> addresses)

@@ -24,7 +24,7 @@ internal sealed partial class PostgreSqlChainStore
         db.All(SelectLastRecords, RecordOf, ("addresses", Bytes(addresses)), ("height", height));
 
     /// <summary>Adds records to a batch that has stored the outputs of their blocks.</summary>
-    private static void AddRecords(NpgsqlBatch batch, IReadOnlyList<SignerRow> rows)
+    internal static void AddRecords(NpgsqlBatch batch, IReadOnlyList<SignerRow> rows)
     {
         if (rows.Count == 0) return;
         OutPoint[] inputs = [.. rows.Select(row => row.FirstInput)];

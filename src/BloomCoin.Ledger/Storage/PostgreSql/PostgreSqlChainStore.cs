@@ -182,33 +182,40 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source) : Cha
     {
         Placement.RequireChain(expected, blocks);
         SignerFilter.Follow(blocks);
-        return Read(async db =>
+        return Memory.Append(expected, blocks, (recent, coins, claims) => Read(async db =>
         {
             var last = blocks[^1];
             var move = new NpgsqlBatchCommand(MoveTip) { Parameters = { new("hash", last.Hash.ToArray()), new("height", last.Height), new("work", last.Work.ToArray()), Expected() } };
             move.Parameters.AddWithValue("epoch", epoch);
             var index = new NpgsqlBatchCommand(MoveIndexed) { Parameters = { new("hash", last.Hash.ToArray()), Expected() } };
             var changes = HistoryChanges.Of(blocks);
+            var ledger = new PostgreSqlLedger(recent, changes.Spent, PostgreSqlLedger.OwnersOf(coins), changes.Before);
             NpgsqlBatchCommand[] moves = [new(Begin), new(LimitIdle), new(LimitSending), new(PostgreSqlLayout.UseIndexes), index, move];
-            if (await Place(db, blocks, moves, changes) is not var (placed, before)) return false;
+            if (await Place(db, blocks, moves, ledger) is not { } placed) return new Appended(IsMoved: false, Version: null);
+            if (recent.Version is { } assumed && assumed.Stamp != ledger.StampBefore)
+            {
+                recent.Clear();   // another silo or server has stored the same tip
+                await ledger.LookUp(db);
+            }
 
             await using var batch = BatchOf(db);
             Add(batch, CommitDurably);
             AddBlocks(batch, placed);
             Add(batch, InsertBest, ("heights", placed.ConvertAll(row => row.Block.Height)), ("ids", placed.ConvertAll(row => row.Id)));
-            AddCoins(batch, CoinChanges.Of(blocks), maySpendData: changes.Spent.Any(output => before!.FindSpent(output) is null));
-            if (index.RecordsAffected == 1) AddHistory(batch, changes.Rows(before!));
-            if (ClaimRow.Of(blocks) is { Count: > 0 } claims) Add(batch, PostgreSqlLayout.InsertClaims, ColumnsOf(claims, last.Hash));
+            ledger.AddCoins(batch, coins);
+            var isIndexed = index.RecordsAffected == 1;
+            if (isIndexed) ledger.AddHistory(batch, ledger.Derive(changes));
+            ledger.AddClaims(batch, claims, last.Hash);
             Add(batch, "COMMIT");   // saves a round trip. PostgreSQL skips it after an error
-            await RunWithCoins(batch, cancellation);
-            return true;
-        }, cancellation);
+            await PostgreSqlLedger.Run(batch, cancellation);
+            return new Appended(IsMoved: true, isIndexed ? new RowVersion(last.Hash, ledger.StampAfter) : null);
+        }, cancellation));
 
         NpgsqlParameter Expected() => new("expected", NpgsqlDbType.Bytea) { Value = (object?)expected?.Hash.ToArray() ?? DBNull.Value };
     }
 
     protected override Task<T> Read<T>(Func<StoreSession, Task<T>> query, CancellationToken cancellation) =>
-        source.Readers.Run(() => source.Run(query, cancellation), cancellation);
+        source.Readers.Run(() => Run(query, cancellation), cancellation);
 
     protected override Task<T> ReadSnapshot<T>(Func<StoreSession, Task<T>> query, CancellationToken cancellation) => Read(async db =>
     {
@@ -218,7 +225,7 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source) : Cha
 
     /// <remarks>One round trip, where the statements one by one take six.</remarks>
     protected override async Task<int?> SaveOrdinary(ChainFence expected, FinalityWrite write, CancellationToken cancellation) =>
-        (int?)await Write(null, [new(SaveVotes,
+        (int?)await WriteBatch(null, [new(SaveVotes,
         [
             .. ParametersOf(expected, write), ("state", write.State),
             ("heights", write.Quorums.Select(quorum => quorum.Ballot.Height).ToArray()),
@@ -229,15 +236,27 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source) : Cha
 
     protected override Task<bool> WriteBlocks(Func<StoreSession, Task<bool>> write, CancellationToken cancellation) => Transact(async db =>
     {
+        Memory.Drop();
         await db.Execute(LockTip + "; " + PostgreSqlLayout.UseIndexes);
         return await write(db);
     }, cancellation);
+
+    protected override Task<object?> Write(WriterEpoch? writer, IReadOnlyList<Statement> statements, CancellationToken cancellation)
+    {
+        Memory.Drop();
+        return WriteBatch(writer, statements, cancellation);
+    }
+
+    /// <remarks>This write lies between the read of a payment's inputs and their use for its block, and changes no output.</remarks>
+    protected override Task WriteMempool(WriterEpoch writer, IReadOnlyList<Statement> statements, CancellationToken cancellation) =>
+        WriteBatch(writer, statements, cancellation);
 
     /// <remarks>
     /// PostgreSQL commits the batch by itself. With a separate COMMIT, a silo that is paused or disconnected before it sends the COMMIT would
     /// keep the lock on the writer's row, and its successor would have to wait.
     /// </remarks>
-    protected override Task<object?> Write(WriterEpoch? writer, IReadOnlyList<Statement> statements, CancellationToken cancellation) => Read(async db =>
+    private Task<object?> WriteBatch(
+        WriterEpoch? writer, IReadOnlyList<Statement> statements, CancellationToken cancellation) => Read(async db =>
     {
         await using var batch = BatchOf(db);
         if (writer is not null) Add(batch, RequireNewest, ("writer", writer.Name), ("epoch", writer.Epoch));
@@ -275,15 +294,16 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source) : Cha
     protected override async Task Insert(StoreSession db, IReadOnlyList<StoredBlock> blocks)
     {
         await using var batch = BatchOf(db);
-        AddBlocks(batch, (await Place(db, blocks, [], history: null))!.Value.Placed);
+        AddBlocks(batch, (await Place(db, blocks, [], ledger: null))!);
         if (batch.BatchCommands.Count > 0) await batch.ExecuteNonQueryAsync(db.Cancellation);
     }
 
     protected override async Task WriteCoins(StoreSession db, CoinChanges changes)
     {
+        var ledger = await LookUp(db, changes.Spent.Select(one => one.Output), PostgreSqlLedger.OwnersOf(changes));
         await using var batch = BatchOf(db);
-        AddCoins(batch, changes, maySpendData: true);
-        if (batch.BatchCommands.Count > 0) await RunWithCoins(batch, db.Cancellation);
+        ledger.AddCoins(batch, changes);
+        await PostgreSqlLedger.Run(batch, db.Cancellation);
     }
 
     protected override async Task<IReadOnlyList<TransactionPlace?>?> FindClaims(StoreSession db, IReadOnlyList<PayerClaim> claims)
@@ -296,8 +316,13 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source) : Cha
         return rows[0].HasAll ? [.. rows.Select(row => row.Place)] : null;
     }
 
-    protected override Task WriteClaims(StoreSession db, IReadOnlyList<ClaimRow> claims, Hash256 last) =>
-        db.Execute(PostgreSqlLayout.InsertClaims, ColumnsOf(claims, last));
+    protected override async Task WriteClaims(StoreSession db, IReadOnlyList<ClaimRow> claims, Hash256 last)
+    {
+        var ledger = await LookUp(db, claims.Select(claim => claim.FirstInput), []);
+        await using var batch = BatchOf(db);
+        ledger.AddClaims(batch, claims, last);
+        await PostgreSqlLedger.Run(batch, db.Cancellation);
+    }
 
     protected override Task DeleteClaims(StoreSession db, byte[][] names, int height) =>
         db.Execute("DELETE FROM claim WHERE name = ANY (@names) AND height > @height", ("names", names), ("height", height));
@@ -311,22 +336,17 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source) : Cha
 
     protected override async Task WriteHistory(StoreSession db, HistoryChanges changes)
     {
-        var rows = await DeriveHistory(db, changes);
+        var ledger = await LookUp(db, changes.Spent.Concat(changes.FirstOutputs), changes.Payees, changes.Before);
+        var rows = ledger.Derive(changes);
         if (rows.Count == 0) return;
         await using var batch = BatchOf(db);
         Add(batch, DeleteHistory, ("first", rows[0].Place.Height), ("last", rows[^1].Place.Height));
-        AddHistory(batch, rows);
-        await batch.ExecuteNonQueryAsync(db.Cancellation);
+        ledger.AddHistory(batch, rows);
+        await PostgreSqlLedger.Run(batch, db.Cancellation);
     }
 
-    protected override async Task<List<HistoryRow>> DeriveHistory(StoreSession db, HistoryChanges changes)
-    {
-        await db.Execute(PostgreSqlLayout.UseIndexes);
-        await using var before = BatchOf(db);
-        AddBefore(before, changes);
-        await using var reader = await before.ExecuteReaderAsync(db.Cancellation);
-        return changes.Rows(await ReadBefore(reader, changes, db.Cancellation));
-    }
+    protected override async Task<List<HistoryRow>> DeriveHistory(StoreSession db, HistoryChanges changes) =>
+        (await LookUp(db, changes.Spent, changes.Payees, changes.Before)).Derive(changes);
 
     protected override Task AllowScans(StoreSession db) => db.Execute("""
         SET LOCAL statement_timeout = 0; SET LOCAL enable_seqscan = on; SET LOCAL enable_hashjoin = on; SET LOCAL enable_sort = on
@@ -347,11 +367,19 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source) : Cha
         return true;
     }, cancellation);
 
+    private Task<T> Run<T>(Func<StoreSession, Task<T>> call, CancellationToken cancellation) =>
+        Memory.DropOnFailure(source.Run(call, cancellation));
+
+    /// <summary>Returns a ledger that remembers nothing, and has read what its writes need.</summary>
+    private static Task<PostgreSqlLedger> LookUp(
+        StoreSession db, IEnumerable<OutPoint> outputs, IEnumerable<Hash256> addresses, int height = -1) =>
+        new PostgreSqlLedger(new RecentRows(), [.. outputs], addresses, height).LookUp(db);
+
     private static BlockOutline OutlineOf(DbDataReader row) => StoredRows.OutlineOf(BytesOf(row, 0), row.GetInt32(1), BytesOf(row, 2));
 
-    private static NpgsqlBatch BatchOf(StoreSession db) => new((NpgsqlConnection)db.Connection);
+    internal static NpgsqlBatch BatchOf(StoreSession db) => new((NpgsqlConnection)db.Connection);
 
-    private static NpgsqlBatchCommand Add(NpgsqlBatch batch, string sql, params ReadOnlySpan<(string Name, object? Value)> parameters)
+    internal static NpgsqlBatchCommand Add(NpgsqlBatch batch, string sql, params ReadOnlySpan<(string Name, object? Value)> parameters)
     {
         var command = new NpgsqlBatchCommand(sql);
         foreach (var (name, value) in parameters) command.Parameters.AddWithValue(name, value ?? DBNull.Value);
@@ -359,35 +387,25 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source) : Cha
         return command;
     }
 
-    private static (string, object?)[] ColumnsOf(IReadOnlyList<ClaimRow> claims, Hash256 last) =>
-    [
-        ("names", claims.Select(claim => Mark.ToBytes(claim.Name)).ToArray()),
-        ("heights", claims.Select(claim => claim.Place.Height).ToArray()),
-        ("places", claims.Select(claim => claim.Place.Position).ToArray()),
-        ("txids", Txids([.. claims.Select(claim => claim.FirstInput)])),
-        ("positions", Positions([.. claims.Select(claim => claim.FirstInput)])),
-        ("last", last.ToArray()),
-    ];
+    internal static byte[][] Bytes(IReadOnlyCollection<Hash256> hashes) => [.. hashes.Select(hash => hash.ToArray())];
 
-    private static byte[][] Bytes(IReadOnlyCollection<Hash256> hashes) => [.. hashes.Select(hash => hash.ToArray())];
+    internal static byte[][] Txids(IReadOnlyCollection<OutPoint> outputs) => [.. outputs.Select(output => output.TxId.ToArray())];
 
-    private static byte[][] Txids(IReadOnlyCollection<OutPoint> outputs) => [.. outputs.Select(output => output.TxId.ToArray())];
-
-    private static long[] Positions(IReadOnlyCollection<OutPoint> outputs) => [.. outputs.Select(output => (long)output.Index)];
+    internal static long[] Positions(IReadOnlyCollection<OutPoint> outputs) => [.. outputs.Select(output => (long)output.Index)];
 
     /// <summary>
-    /// Runs <paramref name="moves"/>, of which the last one moves the tip, assigns row ids to the blocks, and reads what their history needs, in one round
-    /// trip.
+    /// Runs <paramref name="moves"/>, of which the last one moves the tip, assigns row ids to the blocks, and reads what the ledger
+    /// needs, in one round trip.
     /// </summary>
     /// <returns>Null if the tip is not the expected one; the caller must not write anything then.</returns>
-    private static async Task<(List<PlacedBlock> Placed, HistoryBefore? Before)?> Place(
-        StoreSession db, IReadOnlyList<StoredBlock> blocks, NpgsqlBatchCommand[] moves, HistoryChanges? history)
+    private static async Task<List<PlacedBlock>?> Place(
+        StoreSession db, IReadOnlyList<StoredBlock> blocks, NpgsqlBatchCommand[] moves, PostgreSqlLedger? ledger)
     {
         await using var batch = BatchOf(db);
         foreach (var move in moves) batch.BatchCommands.Add(move);
         Add(batch, FindRows, ("hashes", Bytes(Placement.HashesToFind(blocks))));
         Add(batch, LastRow);
-        if (history is not null) AddBefore(batch, history);
+        ledger?.AddQuestions(batch);
 
         // The reader skips statements without a result set, such as the moves.
         await using var reader = await batch.ExecuteReaderAsync(db.Cancellation);
@@ -399,7 +417,8 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source) : Cha
         if (moves is [.., { RecordsAffected: not 1 }]) return null;
         var placed = Placement.Place(blocks, rows, reader.GetInt64(0) + 1);
         await reader.NextResultAsync(db.Cancellation);
-        return (placed, history is null ? null : await ReadBefore(reader, history, db.Cancellation));
+        if (ledger is not null) await ledger.ReadAnswers(reader, db.Cancellation);
+        return placed;
     }
 
     /// <summary>

@@ -16,25 +16,25 @@ internal static class PostgreSqlLayout
             set_config('enable_sort', 'off', true), set_config('jit', 'off', true)) = ''
         """;
 
-    private const string Made = """
-        unnest(@txids, @positions, @amounts, @addresses, @heights, @coinbases, @spent, @data)
-            AS a (txid, position, amount, address, height, is_coinbase, spent_height, data)
-        """;
-
-    private const string Spent = "unnest(@txids, @positions, @heights) AS a (txid, position, height)";
-
-    private const string Entries = """
-        unnest(@heights, @positions, @addresses, @txids, @received, @sent, @balances, @outputs, @supplies, @supplyoutputs)
-            AS a (height, position, address, txid, received, sent, balance, outputs, supply, supply_outputs)
-        """;
-
     /// <summary>With IS NULL, the planner could read a whole index of unspent outputs instead of looking up the key.</summary>
     private const string IsUnspent = "coalesce(c.spent_height, -1) < 0";
 
     /// <summary>An input can name any position, and a higher one would give the id of another transaction's output.</summary>
     private const string IsPosition = "a.position < 1 << 20";
 
-    private const string MakerId = "(SELECT id FROM maker WHERE txid = a.txid)", OutputId = $"({MakerId} << 20) + a.position";
+    /// <summary>
+    /// The <see cref="RowVersion.Stamp"/> of a row: the transaction that has written it, and the start of the server, because a promoted
+    /// standby gives the ids of lost transactions to new ones. Every write that sets the tip, also in earlier versions, writes the tip's
+    /// row in best_chain.
+    /// </summary>
+    private const string Stamp = "concat(xmin, ' ', pg_postmaster_start_time())";
+
+    /// <summary>The columns of <see cref="Find"/> for the outputs that exist, and then their numbers in the list.</summary>
+    /// <remarks>The subqueries hide the length of the list. PostgreSQL would otherwise plan each short list anew.</remarks>
+    private const string Found = $"""
+        SELECT c.*, CAST(a.number AS integer) AS number
+        FROM unnest((SELECT @txids), (SELECT @positions)) WITH ORDINALITY AS a (txid, position, number) CROSS JOIN LATERAL ({Find}) c
+        """;
 
     private const string OwnerId = "(SELECT id FROM owner WHERE address = a.address)";
 
@@ -106,53 +106,64 @@ internal static class PostgreSqlLayout
         """;
 
     /// <summary>
-    /// Some outputs, each with its number in the list, and the balances at a height of their owners and of others. Data has no amount here.
+    /// The rows of <see cref="Found"/>, or one of NULLs. Each ends with the tip, its stamp, and whether a name may be claimed. It is one
+    /// statement, so that all of these come from one snapshot.
+    /// </summary>
+    public const string SelectInputs = $"""
+        {UseIndexes};
+        SELECT found.*, t.* FROM (
+            SELECT hash, (SELECT {Stamp} FROM best_chain WHERE height = tip.height), NOT ({ChainStore.ClaimsReachTip})
+                OR EXISTS (SELECT FROM claim WHERE name = ANY (CAST((SELECT @names) AS bytea[])))
+            FROM tip WHERE id = 1 OFFSET 0) t
+        LEFT JOIN ({Found} OFFSET 0) found ON true
+        """;
+
+    /// <summary>
+    /// The last ids of owners and makers, the stamp of the best chain at a height, and that of this transaction if it has moved the tip.
+    /// </summary>
+    public const string SelectLast = $"""
+        SELECT (SELECT coalesce(max(id), 0) FROM owner), (SELECT coalesce(max(id), 0) FROM maker),
+            (SELECT {Stamp} FROM best_chain WHERE height = @height), {Stamp}
+        FROM tip WHERE id = 1
+        """;
+
+    /// <summary>
+    /// The rows of <see cref="Found"/>. Then a row without a number for each stored address among their owners and others, with its id and
+    /// its balance at a height.
     /// </summary>
     public const string SelectBefore = $"""
-        WITH spent AS MATERIALIZED (
-            SELECT a.number, c.address, CASE WHEN NOT c.is_data THEN c.amount END AS amount
-            FROM unnest(@txids, @positions) WITH ORDINALITY AS a (txid, position, number) CROSS JOIN LATERAL ({Find}) c)
-        SELECT address, CAST(number AS integer), amount, NULL, NULL FROM spent
+        WITH found AS MATERIALIZED ({Found})
+        SELECT *, NULL, NULL FROM found
         UNION ALL
-        SELECT a.address, NULL, NULL, latest.balance, latest.outputs
-        FROM (SELECT unnest(@addresses) AS address UNION SELECT address FROM spent) AS a
-        CROSS JOIN LATERAL (
-            SELECT balance, outputs FROM history
-            WHERE owner_id = {OwnerId} AND height <= @height ORDER BY height DESC, position DESC LIMIT 1) AS latest
+        SELECT NULL, a.address, NULL, NULL, NULL, NULL, NULL, w.id, NULL, latest.balance, latest.outputs
+        FROM (SELECT unnest((SELECT @addresses)) AS address UNION SELECT address FROM found) AS a
+        CROSS JOIN LATERAL (SELECT id FROM owner WHERE address = a.address OFFSET 0) w
+        LEFT JOIN LATERAL (
+            SELECT balance, outputs FROM entry
+            WHERE owner_id = w.id AND height <= @height ORDER BY height DESC, position DESC LIMIT 1) latest ON true
         """;
 
-    private const string InsertOwners =
-        "INSERT INTO owner (id, address) SELECT (SELECT coalesce(max(id), 0) FROM owner) + row_number() OVER (), address";
+    public const string InsertOwners = "INSERT INTO owner (id, address) SELECT unnest(@ids), unnest(@addresses)";
 
-    /// <summary>The statements that add outputs, in their order.</summary>
-    public static IReadOnlyList<string> InsertCoins { get; } =
-    [
-        $"{InsertOwners} FROM (SELECT DISTINCT unnest(@addresses) AS address) a WHERE {OwnerId} IS NULL",
-        """
-        INSERT INTO maker (id, height, is_coinbase, txid)
-        SELECT (SELECT coalesce(max(id), 0) FROM maker) + row_number() OVER (), height, is_coinbase, txid
-        FROM unnest(@txids, @positions, @heights, @coinbases) AS a (txid, position, height, is_coinbase) WHERE position = 0
-        """,
-        $"""
+    public const string InsertMakers =
+        "INSERT INTO maker (id, height, is_coinbase, txid) SELECT unnest(@ids), unnest(@heights), unnest(@coinbases), unnest(@txids)";
+
+    /// <summary>An output without a txid in the list gets no key.</summary>
+    public const string InsertOutputs = """
         INSERT INTO output (id, owner_id, amount, sort_key, spent_height, data)
-        SELECT {OutputId}, {OwnerId}, amount,
-            CASE WHEN spent_height IS NULL AND data IS NULL THEN sort_key_of(txid, position) END, spent_height, data
-        FROM {Made}
-        """,
-    ];
-
-    /// <summary>Adds the owners of the data among outputs that are about to be spent (<see cref="DataOutputs"/>).</summary>
-    public const string InsertSpenders = $"""
-        {InsertOwners} FROM (SELECT DISTINCT (SELECT data FROM output WHERE id = {OutputId}) AS address FROM {Spent} WHERE {IsPosition}) a
-        WHERE address IS NOT NULL AND {OwnerId} IS NULL
+        SELECT id, owner, amount, sort_key_of(txid, id & 1048575), spent, data FROM (
+            SELECT unnest(@ids), unnest(@owners), unnest(@amounts), unnest(@txids), unnest(@spent), unnest(@data))
+            AS a (id, owner, amount, txid, spent, data)
         """;
 
-    /// <summary>Marks outputs as spent, and counts those that were not.</summary>
-    public const string SpendCoins = $"""
-        UPDATE output c SET spent_height = a.height, sort_key = NULL,
-            owner_id = CASE WHEN c.data IS NULL THEN c.owner_id ELSE (SELECT id FROM owner WHERE address = c.data) END
-        FROM (SELECT {OutputId} AS id, height FROM {Spent} WHERE {IsPosition} OFFSET 0) a
-        WHERE c.id = a.id AND {IsUnspent}
+    /// <summary>Marks outputs as spent, and fails unless each was unspent.</summary>
+    /// <remarks>Plain SQL cannot raise an error of its own, so the check divides by zero.</remarks>
+    public const string SpendOutputs = $"""
+        WITH spent AS (
+            UPDATE output c SET spent_height = a.height, sort_key = NULL, owner_id = a.owner
+            FROM unnest((SELECT @ids), (SELECT @heights), (SELECT @owners)) AS a (id, height, owner)
+            WHERE c.id = a.id AND {IsUnspent} RETURNING 1)
+        SELECT 1 / CAST(count(*) = @count AS integer) FROM spent
         """;
 
     /// <summary>Restores the outputs as they were at a height.</summary>
@@ -164,9 +175,10 @@ internal static class PostgreSqlLayout
         DELETE FROM maker WHERE height > @height
         """;
 
-    public const string InsertHistory = $"""
+    public const string InsertHistory = """
         INSERT INTO entry (height, position, owner_id, maker_id, received, sent, balance, outputs, supply, supply_outputs)
-        SELECT height, position, {OwnerId}, {MakerId}, received, sent, balance, outputs, supply, supply_outputs FROM {Entries}
+        SELECT unnest(@heights), unnest(@positions), unnest(@owners), unnest(@makers), unnest(@received), unnest(@sent),
+            unnest(@balances), unnest(@outputs), unnest(@supplies), unnest(@supplyoutputs)
         """;
 
     /// <summary>For each claim, whether the table reaches the tip, and the claim's first place or NULLs.</summary>
@@ -178,16 +190,15 @@ internal static class PostgreSqlLayout
         ORDER BY a.ordinal
         """;
 
-    public const string InsertClaims = $"""
-        INSERT INTO claim (name, height, position, owner_id)
-        SELECT name, height, place, (SELECT owner_id FROM output WHERE id = {OutputId})
-        FROM unnest(@names, @heights, @places, @txids, @positions) AS a (name, height, place, txid, position)
+    public const string InsertClaims = """
+        INSERT INTO claim (name, height, position, owner_id) SELECT unnest(@names), unnest(@heights), unnest(@places), unnest(@owners)
         WHERE (SELECT claimed FROM tip) = @last ON CONFLICT DO NOTHING
         """;
 
-    /// <summary>The amount, address, height, is_coinbase, spent_height and is_data of the output (a.txid, a.position).</summary>
+    /// <summary>The amount, address, height, is_coinbase, spent_height, is_data, id and owner_id of (a.txid, a.position).</summary>
     public const string Find = $"""
-        SELECT c.amount, coalesce(c.data, w.address) AS address, m.height, m.is_coinbase, c.spent_height, c.data IS NOT NULL AS is_data
+        SELECT c.amount, coalesce(c.data, w.address) AS address, m.height, m.is_coinbase, c.spent_height, c.data IS NOT NULL AS is_data,
+            c.id, c.owner_id
         FROM maker m CROSS JOIN LATERAL (SELECT * FROM output WHERE id = (m.id << 20) + a.position OFFSET 0) c
         CROSS JOIN LATERAL (SELECT address FROM owner WHERE id = c.owner_id OFFSET 0) w
         WHERE m.txid = a.txid AND {IsPosition} OFFSET 0

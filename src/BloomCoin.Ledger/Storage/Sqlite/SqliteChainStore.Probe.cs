@@ -24,12 +24,12 @@ internal sealed partial class SqliteChainStore
 
     public override async Task<string?> ProbeWrite(CancellationToken cancellation = default)
     {
-        await _writer.InTurn(db =>
+        await Memory.DropOnFailure(_writer.InTurn(db =>
         {
             TouchFile();
             Checkpoints.StartIfFull(db);   // probes alone fill the log of an idle node
             return Task.FromResult(true);
-        }, cancellation, UsualWrite);
+        }, cancellation, UsualWrite));
         return null;
     }
 

@@ -78,17 +78,11 @@ internal sealed partial class SqliteChainStore(
     private readonly SqliteReaders _readers = new(source);
     private readonly RevisionFile _revisionFile = new(source.Path);
 
-    /// <summary>Null until the next append. A query takes it before its first statement, so that it is not newer than the rows.</summary>
-    private volatile SqliteRecentRows? _recent;
-
     protected override LedgerStatements Ledger => Statements;
 
     protected override SqlDialect Dialect => SqlDialect.Sqlite;
 
     protected override RestoredRows RestoredRows => RestoredRows.Sqlite;
-
-    /// <summary>The queries of clients leave the recent rows alone, because no block needs what they read.</summary>
-    private SqliteRecentRows? Recent => ReaderQueue.IsReader ? null : _recent;
 
     internal SqliteCheckpoints Checkpoints => field ??= new(source, _writer, shortestLog);
 
@@ -132,11 +126,11 @@ internal sealed partial class SqliteChainStore(
         Read(db => Task.FromResult(SqliteOutlines.Read(db, SelectAncestors, query => query.With(hash).With(count))), cancellation);
 
     public override Task<IReadOnlyList<StoredCoin?>> ReadCoins(IReadOnlyList<OutPoint> outputs, CancellationToken cancellation = default) =>
-        Read(db => Task.FromResult(SqliteQueries.ReadInputs(db, Recent, outputs, []).Coins), cancellation);
+        Read(db => Task.FromResult(SqliteQueries.ReadInputs(db, Memory.Recent, outputs, []).Coins), cancellation);
 
     public override Task<StoredInputs> ReadInputs(
         IReadOnlyList<OutPoint> outputs, IReadOnlyList<UInt128> names, CancellationToken cancellation = default) =>
-        Read(db => Task.FromResult(SqliteQueries.ReadInputs(db, Recent, outputs, names)), cancellation);
+        Read(db => Task.FromResult(SqliteQueries.ReadInputs(db, Memory.Recent, outputs, names)), cancellation);
 
     public override Task<IReadOnlyList<Unspent>> ReadLargest(
         Hash256 address, Unspent? after, int count, CancellationToken cancellation = default) =>
@@ -166,33 +160,22 @@ internal sealed partial class SqliteChainStore(
     {
         Placement.RequireChain(expected, blocks);
         SignerFilter.Follow(blocks);
-        return _writer.InTurn(async db =>
+        return _writer.InTurn(db => Memory.Append(expected, blocks, async (recent, coins, claims) =>
         {
-            var (last, recent) = (blocks[^1], _recent is { } kept && kept.IsAt(expected?.Hash) ? kept : new SqliteRecentRows());
-            var (coins, claims) = (CoinChanges.Of(blocks), ClaimRow.Of(blocks));
-            var (isMoved, isIndexed) = (false, false);
-            try
+            var (last, isIndexed) = (blocks[^1], false);
+            var isMoved = await Transact(db, async _ =>
             {
-                isMoved = await Transact(db, async _ =>
-                {
-                    if (!await Move(db, expected, new ChainTip(last.Hash, last.Height, last.Work), epoch)) return false;
-                    using var ledger = new SqliteLedger(db, recent, expected?.Hash);
-                    await WriteBest(db, ledger, blocks, coins);
-                    if (await db.Execute(MoveIndexed, ("@hash", last.Hash.ToArray()), ("@expected", expected?.Hash.ToArray())) != 1)
-                        return true;
-                    ledger.Write(HistoryChanges.Of(blocks), await SupplyAt(db, blocks[0].Height - 1));
-                    isIndexed = SqliteClaims.Write(db, ledger, claims, last.Hash);
+                if (!await Move(db, expected, new ChainTip(last.Hash, last.Height, last.Work), epoch)) return false;
+                using var ledger = new SqliteLedger(db, recent);
+                await WriteBest(db, ledger, blocks, coins);
+                if (await db.Execute(MoveIndexed, ("@hash", last.Hash.ToArray()), ("@expected", expected?.Hash.ToArray())) != 1)
                     return true;
-                });
-                return isMoved;
-            }
-            finally
-            {
-                // An append that has left the history or the claims behind does not know how they change.
-                if (isMoved && isIndexed) recent.MoveTo(last.Hash, coins, claims);
-                _recent = isMoved && isIndexed ? recent : null;
-            }
-        }, cancellation);
+                ledger.Write(HistoryChanges.Of(blocks), await SupplyAt(db, blocks[0].Height - 1));
+                isIndexed = SqliteClaims.Write(db, ledger, claims, last.Hash);
+                return true;
+            });
+            return new Appended(isMoved, isIndexed ? new RowVersion(last.Hash) : null);
+        }), cancellation);
     }
 
     /// <summary>Runs a query in one transaction, so that all its statements see the same state. Cancelling it ends the running statement.</summary>
@@ -205,6 +188,7 @@ internal sealed partial class SqliteChainStore(
         catch (SqliteException e)
         {
             cancellation.ThrowIfCancellationRequested();
+            Memory.Drop();
             throw SqliteFailure.Of(e);
         }
     }, cancellation);
@@ -222,7 +206,7 @@ internal sealed partial class SqliteChainStore(
     protected override Task<bool> WriteBlocks(Func<StoreSession, Task<bool>> write, CancellationToken cancellation) =>
         _writer.InTurn(db =>
         {
-            _recent = null;
+            Memory.Drop();
             return Transact(db, write);
         }, cancellation);
 
@@ -230,7 +214,8 @@ internal sealed partial class SqliteChainStore(
     protected override async Task<int?> SaveOrdinary(ChainFence expected, FinalityWrite write, CancellationToken cancellation)
     {
         int? fork = null;
-        await _writer.InTurn(db => Transact(db, async _ => (fork = await WriteStep(db, expected, write)) is not null), cancellation);
+        await Memory.DropOnFailure(
+            _writer.InTurn(db => Transact(db, async _ => (fork = await WriteStep(db, expected, write)) is not null), cancellation));
         return fork;
     }
 

@@ -29,14 +29,14 @@ internal static class SqliteClaims
     }
 
     /// <summary>Returns whether any payer has claimed one of some names. The table must reach the tip.</summary>
-    public static bool HasAny(StoreSession db, SqliteRecentRows? recent, Hash256 tip, IReadOnlyList<UInt128> names)
+    public static bool HasAny(StoreSession db, RecentRows? recent, RowVersion version, IReadOnlyList<UInt128> names)
     {
         using var row = new SqliteStatement(db, "SELECT 1 FROM claim WHERE name = @name");
         foreach (var name in names)
         {
-            if (recent?.IsUnclaimed(tip, name) == true) continue;
+            if (recent?.IsUnclaimed(version, name) == true) continue;
             if (row.WithName(name).Run()) return true;
-            recent?.AddUnclaimed(tip, name);
+            recent?.AddUnclaimed(version, name);
         }
 
         return false;

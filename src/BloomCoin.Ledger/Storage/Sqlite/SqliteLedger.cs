@@ -8,8 +8,7 @@ namespace BloomCoin.Ledger.Storage;
 /// </summary>
 /// <param name="db">The transaction.</param>
 /// <param name="recent">What is known at the tip before an append, which adds its owners and balances; otherwise an empty object.</param>
-/// <param name="tip">That tip.</param>
-internal sealed class SqliteLedger(StoreSession db, SqliteRecentRows recent, Hash256? tip) : IDisposable
+internal sealed class SqliteLedger(StoreSession db, RecentRows recent) : IDisposable
 {
     /// <summary>The id of the first output of the transaction @txid. The plus sign keeps SQLite from replacing the indexed expression by a constant.</summary>
     internal const string SelectFirst = "SELECT id FROM output WHERE txid IS NOT NULL AND substr(txid, 1, 6) = substr(@txid, 1, 6) AND +txid = @txid";
@@ -17,7 +16,11 @@ internal sealed class SqliteLedger(StoreSession db, SqliteRecentRows recent, Has
     /// <summary>If the transaction has fewer outputs, the id is that of another one's output, at a lower position.</summary>
     internal const string IsOutput = $"c.id = ({SelectFirst}) + @position AND c.position = @position";
 
-    private const string SelectOutput = $"SELECT {OutputRow.Columns} FROM output c JOIN owner w ON w.id = c.owner_id WHERE {IsOutput}";
+    /// <summary>What <see cref="RowOf"/> needs first in a row, from an output c and its owner w.</summary>
+    internal const string Columns =
+        "c.amount, coalesce(c.data, w.address), c.height, c.is_coinbase, c.spent_height, c.id, w.id, c.data IS NOT NULL";
+
+    private const string SelectOutput = $"SELECT {Columns} FROM output c JOIN owner w ON w.id = c.owner_id WHERE {IsOutput}";
 
     private const string InsertOutput = """
         INSERT INTO output (position, txid, spent_height, prefix, owner_id, amount, height, is_coinbase, data)
@@ -51,17 +54,25 @@ internal sealed class SqliteLedger(StoreSession db, SqliteRecentRows recent, Has
     private readonly SqliteStatement _selectOwner = new(db, SelectOwner), _insertOwner = new(db, InsertOwner);
     private readonly Dictionary<Hash256, long> _owners = recent.Owners, _firstOutputs = [];
     private readonly Dictionary<OutPoint, OutputRow> _spent = [];
+    private readonly RowVersion? _version = recent.Version;
 
     public SqliteLedger(StoreSession db)
-        : this(db, new SqliteRecentRows(), tip: null)
+        : this(db, new RecentRows())
     {
+    }
+
+    /// <summary>Reads the <see cref="Columns"/> of a row.</summary>
+    public static OutputRow RowOf(SqliteStatement row)
+    {
+        var coin = new Coin((ulong)row.Number(0), new Hash256(row.Bytes(1)), checked((int)row.Number(2)), row.Number(3) != 0);
+        return new(new(coin, row.IsNull(4) ? null : checked((int)row.Number(4))), row.Number(5), row.Number(6), row.Number(7) != 0);
     }
 
     /// <summary>Returns the row of an output; null if it is not on the best chain.</summary>
     public OutputRow? Find(OutPoint output)
     {
         if (_spent.TryGetValue(output, out var known)) return known;
-        return _selectOutput.With(output.TxId).With(output.Index).Run() ? OutputRow.Read(_selectOutput) : null;
+        return _selectOutput.With(output.TxId).With(output.Index).Run() ? RowOf(_selectOutput) : null;
     }
 
     public void Write(CoinChanges changes)
@@ -71,7 +82,8 @@ internal sealed class SqliteLedger(StoreSession db, SqliteRecentRows recent, Has
         _firstOutputs.EnsureCapacity(2 * changes.Spent.Count);
         foreach (var (output, height) in changes.Spent)
         {
-            if ((recent.FindUnspent(tip, output) ?? Find(output)) is not { Stored: { SpentHeight: null, Coin: var coin } } row) continue;
+            if ((recent.FindUnspent(_version, output) ?? Find(output)) is not { Stored: { SpentHeight: null, Coin: var coin } } row)
+                continue;
             (_spent[output], _firstOutputs[output.TxId]) = (row with { Stored = new(coin, height) }, row.Id - output.Index);
             spend.With(height).With(row.Id).Run();
             if (row.IsData) setOwner.With(OwnerOf(coin.Address)).With(row.Id).Run();
@@ -98,8 +110,7 @@ internal sealed class SqliteLedger(StoreSession db, SqliteRecentRows recent, Has
         {
             replace.With(row.Place.Height).With(row.Place.Position).With(OwnerOf(row.Address)).With(FirstOutputOf(row.TxId))
                 .With(row.Received).With(row.Sent).With(row.Balance).With(row.Supply).Run();
-            if (row.Balance is { } balance) recent.Balances[row.Address] = balance;
-            else recent.Balances.Remove(row.Address);
+            recent.Add(row);
         }
     }
 
@@ -146,21 +157,4 @@ internal sealed class SqliteLedger(StoreSession db, SqliteRecentRows recent, Has
         _firstOutputs.TryGetValue(txid, out var id) ? id
         : _selectFirst.With(txid).Run() ? _selectFirst.Number(0)
         : throw new ChainStoreException($"the outputs in the chain store do not match its blocks: those of {txid} are missing", isTransient: false, null);
-}
-
-/// <summary>An output with the numbers of its row and of its owner's row.</summary>
-internal readonly record struct OutputRow(StoredCoin Stored, long Id, long OwnerId, bool IsData)
-{
-    /// <summary>What <see cref="Read"/> needs first in a row, from an output c and its owner w.</summary>
-    public const string Columns =
-        "c.amount, coalesce(c.data, w.address), c.height, c.is_coinbase, c.spent_height, c.id, w.id, c.data IS NOT NULL";
-
-    /// <summary>The output as the history counts it; null if it is only data.</summary>
-    public TransactionOutput? Owned => IsData ? null : new(Stored.Coin.Amount, Stored.Coin.Address);
-
-    public static OutputRow Read(SqliteStatement row)
-    {
-        var coin = new Coin((ulong)row.Number(0), new Hash256(row.Bytes(1)), checked((int)row.Number(2)), row.Number(3) != 0);
-        return new(new(coin, row.IsNull(4) ? null : checked((int)row.Number(4))), row.Number(5), row.Number(6), row.Number(7) != 0);
-    }
 }

@@ -14,7 +14,7 @@ internal static class SqliteQueries
     /// transaction has fewer outputs, the ids are those of another one's outputs, at lower positions.
     /// </summary>
     private const string SelectRanges = $"""
-        SELECT {OutputRow.Columns}, r.key, c.position
+        SELECT {SqliteLedger.Columns}, r.key, c.position
         FROM json_each(CAST(@ranges AS text)) r
         CROSS JOIN output f ON f.txid IS NOT NULL AND substr(f.txid, 1, 6) = substr(@txids, r.key * 32 + 1, 6)
             AND +f.txid = substr(@txids, r.key * 32 + 1, 32)
@@ -61,23 +61,23 @@ internal static class SqliteQueries
 
     /// <inheritdoc cref="ICoinStore.ReadInputs"/>
     public static StoredInputs ReadInputs(
-        StoreSession db, SqliteRecentRows? recent, IReadOnlyList<OutPoint> outputs, IReadOnlyList<UInt128> names)
+        StoreSession db, RecentRows? recent, IReadOnlyList<OutPoint> outputs, IReadOnlyList<UInt128> names)
     {
         using var seen = new SqliteStatement(db, $"SELECT hash, {ChainStore.ClaimsReachTip} FROM tip WHERE hash IS NOT NULL");
-        var (tip, hasAllClaims) = seen.Run() ? (new Hash256(seen.Bytes(0)), seen.Number(1) != 0) : default;
+        var (version, hasAllClaims) = seen.Run() ? (new RowVersion(new Hash256(seen.Bytes(0))), seen.Number(1) != 0) : default;
         var (coins, unknown) = (new StoredCoin?[outputs.Count], new List<int>());
         for (var i = 0; i < coins.Length; i++)
         {
-            if ((coins[i] = recent?.FindUnspent(tip, outputs[i])?.Stored) is null) unknown.Add(i);
+            if ((coins[i] = recent?.FindUnspent(version, outputs[i])?.Stored) is null) unknown.Add(i);
         }
 
         foreach (var (index, row) in ReadRows(db, unknown.ConvertAll(i => outputs[i])))
         {
             coins[unknown[index]] ??= row.Stored;
-            if (row.Stored.SpentHeight is null) recent?.AddUnspent(tip, outputs[unknown[index]], row);
+            recent?.Add(version, outputs[unknown[index]], row);
         }
 
-        return new(coins, MayBeClaimed: names.Count > 0 && (!hasAllClaims || SqliteClaims.HasAny(db, recent, tip, names)));
+        return new(coins, MayBeClaimed: names.Count > 0 && (!hasAllClaims || SqliteClaims.HasAny(db, recent, version, names)));
     }
 
     /// <summary>Returns the outputs of the best chain, each with its index in the request.</summary>
@@ -103,7 +103,7 @@ internal static class SqliteQueries
             while (row.Run())
             {
                 var first = firsts[(int)row.Number(8)];
-                yield return ((int)(first + row.Number(9) - outputs[first].Index), OutputRow.Read(row));
+                yield return ((int)(first + row.Number(9) - outputs[first].Index), SqliteLedger.RowOf(row));
             }
         }
     }

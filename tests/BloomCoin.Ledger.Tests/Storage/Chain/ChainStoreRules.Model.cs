@@ -60,9 +60,6 @@ public abstract partial class ChainStoreRules
         await CoinModel.Check(Coins, best);
         await HistoryModel.Check(Coins, best);
         (beside as IDisposable)?.Dispose();
-
-        static StoredBlock Steal(StoredBlock parent) =>
-            TestChain.Pay(parent, default, BloomCoin.Chain.Transaction.Create([new(new(parent.Hash, 0), default)], [new(1, default)]));
     }
 
     private async Task Apply(ChainModel model, (int What, int Where, int Count, bool Stale, bool Older) step, int seed)

@@ -38,6 +38,7 @@ internal static class CoinModel
     {
         var model = Of(chain);
         Assert.Equal(model.Values.Select(coin => (StoredCoin?)coin), await store.ReadCoins([.. model.Keys]));
+        Assert.Equal(model.Values.Select(coin => (StoredCoin?)coin), (await store.ReadInputs([.. model.Keys], [])).Coins);
 
         var unspent = model.Where(coin => coin.Value.SpentHeight is null).ToList();
         var supply = await store.ReadSupply();
@@ -58,6 +59,7 @@ internal static class CoinModel
         // Block by block, because two branches may contain the same transaction.
         var elsewhere = (others ?? []).SelectMany(block => Of([Unlinked(block)]).Keys).Except(model.Keys).ToList();
         Assert.All(await store.ReadCoins(elsewhere), coin => Assert.Null(coin));
+        Assert.All((await store.ReadInputs(elsewhere, [])).Coins, coin => Assert.Null(coin));
     }
 
     /// <summary>Asks for every name of any branch together with every payer.</summary>

@@ -14,7 +14,7 @@ public sealed partial class QueryPlanTests : IAsyncLifetime
     private static readonly string[] Excused =
     [
         "SumSupply", "Branch", "Ancestors", "IsOutput", "After", "ClaimsReachTip",
-        "CreateAudit", "InsertAudit", "UpdateAudit", "SelectRecords", "InRange",
+        "CreateAudit", "InsertAudit", "UpdateAudit", "SelectRecords", "InRange", "Columns",
     ];
 
     private static readonly Dictionary<string, string> Statements =

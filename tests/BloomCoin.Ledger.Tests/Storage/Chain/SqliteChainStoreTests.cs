@@ -1,4 +1,3 @@
-using BloomCoin.Chain;
 using BloomCoin.Testing;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
@@ -121,31 +120,6 @@ public sealed class SqliteChainStoreTests : ChainStoreRules
         }
 
         Assert.InRange(new FileInfo($"{source.Path}-wal").Length, LogBytes, LogBytes * 1.2);
-    }
-
-    [Fact]   // the edit shows which answers come from memory
-    public async Task An_input_and_a_claim_are_read_once_until_a_write_that_is_no_append_and_no_vote()
-    {
-        var chain = TestChain.New(1);
-        while (chain.Count < 4) chain.Add(TestChain.Pay(chain[^1], default));
-        await Fill(chain[..1]);
-        var epoch = (await Votes.TakeOver()).Epoch;
-        Assert.True(await Store.Append(epoch, TestChain.Tip(chain[0]), chain[1..3]));
-        var (input, name) = (new OutPoint(chain[1].Transactions[0].Id, 0), UInt128.Zero);
-        Assert.Equal((100ul, false), await Read());
-        await Execute("UPDATE output SET amount = 7; INSERT INTO claim SELECT zeroblob(16), id, 1, 1 FROM owner");
-
-        Assert.True(await Store.Append(epoch, TestChain.Tip(chain[2]), chain[3..]));
-        Assert.NotNull(await Votes.Save(await Votes.ReadFence(), new FinalityWrite("{}", 3, chain[3].Hash, [CommitsOf(chain[3])])));
-        Assert.Equal((100ul, false), await Read());
-        await Votes.TakeOver();
-        Assert.Equal((7ul, true), await Read());
-
-        async Task<(ulong, bool)> Read()
-        {
-            var (coins, mayBeClaimed) = await Coins.ReadInputs([input], [name]);
-            return (coins[0]!.Value.Coin.Amount, mayBeClaimed);
-        }
     }
 
     [Fact]

@@ -50,21 +50,30 @@ public sealed class StatementCountTests(PostgreSqlServer server)
 
     internal static async Task<int> Count(string connectionString, Func<Task> work)
     {
-        var database = new NpgsqlConnectionStringBuilder(connectionString).Database;
         var count = 0;
-        using var listener = new ActivityListener
+        using var listener = Listen(connectionString, text =>
+        {
+            Interlocked.Increment(ref count);
+            TestContext.Current.TestOutputHelper?.WriteLine(text);
+        });
+        await work();
+        return count;
+    }
+
+    /// <summary>Reports the text of each round trip to a database when it has ended, in the flow of its caller.</summary>
+    internal static ActivityListener Listen(string connectionString, Action<string> onEnd)
+    {
+        var database = new NpgsqlConnectionStringBuilder(connectionString).Database;
+        var listener = new ActivityListener
         {
             ShouldListenTo = source => source.Name == "Npgsql",
             Sample = (ref ActivityCreationOptions<ActivityContext> _) => ActivitySamplingResult.AllData,
             ActivityStopped = statement =>
             {
-                if (!Equals(statement.GetTagItem("db.namespace"), database)) return;   // a statement of another test
-                Interlocked.Increment(ref count);
-                TestContext.Current.TestOutputHelper?.WriteLine($"{statement.GetTagItem("db.query.text")}");
+                if (Equals(statement.GetTagItem("db.namespace"), database)) onEnd($"{statement.GetTagItem("db.query.text")}");
             },
         };
         ActivitySource.AddActivityListener(listener);
-        await work();
-        return count;
+        return listener;
     }
 }

@@ -43,6 +43,32 @@ public sealed class FailoverTests(PostgreSqlServer server)
     }
 
     [Fact]
+    public async Task Remembered_numbers_are_not_used_on_a_promoted_standby_that_has_got_the_same_tip_from_another_silo()
+    {
+        var chain = TestChain.New(1);
+        while (chain.Count < 4) chain.Add(TestChain.Pay(chain[^1], chain[Math.Min(1, chain.Count - 1)].Hash));
+        await using var first = PostgreSqlServer.Own("autovacuum = off");
+        var atFirst = await first.CreateDatabase();
+        await (await ChainStorage.OpenPostgreSql(atFirst)).DisposeAsync();
+        var (second, atSecond) = await PostgreSqlServer.StandbyOf(atFirst, "autovacuum = off");
+        await using var _ = second;
+        await using PostgreSqlHosts both = new(new(atFirst) { Host = $"{HostOf(atFirst)},{HostOf(atSecond)}" }),
+            promoted = new(new(atSecond));
+        PostgreSqlChainStore store = new(both), other = new(promoted);
+        Assert.True(await store.Append(null, chain[..2]));
+        await Promote(atSecond, height: 1);
+
+        // Both servers store block 2 in a transaction with the same id, but give its sealer another number.
+        await Sql.Run(atFirst, "INSERT INTO owner VALUES (100, '')");
+        await Sql.Run(atSecond, "INSERT INTO owner VALUES (200, '')");
+        foreach (var silo in (PostgreSqlChainStore[])[store, other]) Assert.True(await silo.Append(TestChain.Tip(chain[1]), [chain[2]]));
+        await Eventually.True("the store uses the promoted standby", async () => await both.Choose() && both.Primary == HostOf(atSecond));
+        Assert.True(await store.Append(TestChain.Tip(chain[2]), [chain[3]]));
+        await CoinModel.Check(other, chain);
+        await HistoryModel.Check(other, chain);
+    }
+
+    [Fact]
     public async Task One_statement_that_takes_too_long_leaves_the_host_in_use()
     {
         using var closed = new ClosedPort();
