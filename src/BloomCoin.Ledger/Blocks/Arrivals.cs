@@ -72,7 +72,8 @@ internal sealed class Arrivals(TimeProvider time)
         }
     }
 
-    private static Hash256? HashOf(BlockBatch blocks) => blocks.Blob.Length < BlockBatch.PrefixLength + BlockHeader.Length
+    /// <summary>Returns the hash of the first block; null if it has no complete header.</summary>
+    public static Hash256? HashOf(BlockBatch blocks) => blocks.Blob.Length < BlockBatch.PrefixLength + BlockHeader.Length
         ? null
         : BlockHeader.HashOf(blocks.Blob.AsSpan(BlockBatch.PrefixLength, BlockHeader.Length));
 

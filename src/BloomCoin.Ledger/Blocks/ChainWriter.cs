@@ -43,6 +43,7 @@ internal sealed class ChainWriter : IDisposable
     private readonly Branches _branches;
     private readonly Refusals _refusals;
     private readonly Arrivals _arrivals;
+    private readonly BlockCopies _copies;
     private readonly AppendPipeline _pipeline = new();
     private readonly WaitingOffers _offers = new();
     private readonly WriterLock _lock;
@@ -65,6 +66,7 @@ internal sealed class ChainWriter : IDisposable
         {
             Newest = new NewestBlocks(parameters.Heights(NewestBlocks.MaxKept)),
         };
+        _copies = new BlockCopies(() => Stored.IsUncertain ? null : Tip);
     }
 
     /// <summary>The transactions whose signatures need no second check.</summary>
@@ -110,7 +112,7 @@ internal sealed class ChainWriter : IDisposable
     public int FindCondemned(ReadOnlySpan<byte> hashes) => _refusals.FindCondemned(hashes);
 
     /// <inheritdoc cref="IChainGrain.Offer"/>
-    public Task<AppendReport> Offer(BlockBatch block, Guid? source) => _arrivals.Track(block, async () =>
+    public Task<AppendReport> Offer(BlockBatch block, Guid? source) => _copies.Judge(block, () => _arrivals.Track(block, async () =>
     {
         var candidates = await CandidateBlock.JudgeAll(block, _parameters, Cores);
         if (candidates.Length != 1) throw new ArgumentException($"{candidates.Length} blocks were offered; expected 1", nameof(block));
@@ -122,7 +124,7 @@ internal sealed class ChainWriter : IDisposable
         }));
         if (report.New > 0) _keys.TakeNews(candidates[0].Block!);
         return report;
-    });
+    }));
 
     /// <inheritdoc cref="IChainGrain.Append"/>
     public async Task<AppendReport> Append(BlockBatch blocks)
