@@ -32,7 +32,8 @@ internal sealed class BlockHost(
 
     public void ReportCaughtUp(BlockPeer peer) => sessions.SignalPresence(((PeerBlocks)peer).Session);
 
-    public Task<int> ReportToSync(IEnumerable<SyncPeer> candidates) => Sync.Announce(context.Sealer.CreateReport(context.Silo, candidates));
+    public Task<int> ReportToSync(IEnumerable<SyncPeer> candidates) => context.Pushes.Report(
+        declined => Sync.Announce(context.Sealer.CreateReport(context.Silo, candidates) with { Declined = declined }));
 
     /// <summary>
     /// Tells the sync that no peer of this gateway can be asked any more. If the call fails, the sync notices by its failing requests.

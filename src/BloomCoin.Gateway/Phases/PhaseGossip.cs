@@ -31,6 +31,10 @@ internal sealed class PhaseGossip : IPeerFeature
         Inbox = new PhaseInbox(context, Held, PhaseInbox.Gathering);
         SealerInbox = new PhaseInbox(context, Held, context.HasFastBlocks ? PhaseInbox.FastGathering : PhaseInbox.Gathering);
         _round = new(() => new GossipRound(GossipStrategies.Named(options.Value.StrategyOn(context.Network), options.Value.Fanout, context.Nonce, context.Random)));
+
+        // The gauges of the merge need a gateway that gets it, also in a node without peers.
+        context.Pushes.Add(
+            OptionalPushes.Phases, isUsed: () => !context.Cluster.HasContact || sessions.AllEstablished.Any(TakesPart), catchUp: _due.Set);
     }
 
     public PeerState<PeerPhases> Peers { get; } = new(peer => new PeerPhases(peer));

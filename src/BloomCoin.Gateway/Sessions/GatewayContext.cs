@@ -46,6 +46,7 @@ internal sealed class GatewayContext : IRelayContext, IDisposable
         Budgets = new AddressBudgets(grains, silo, ofAddress, time, Log);
         Capacity = new SharedCapacity(options.Value.BandwidthOn(network), time);
         HandshakeLimiter = new HandshakeLimiter(trusted, time);
+        Pushes = new PushDemand(time);
         LogFailedAnswer = new OncePerMinute(time);
         LogOutdatedCredential = new OncePerMinute(time);
         Membership = new Membership(network, () => NetworkKeys.FinalHeightOf(network.Definition, Tip.Height, Finality?.FinalHeight), tls);
@@ -59,6 +60,8 @@ internal sealed class GatewayContext : IRelayContext, IDisposable
     public bool HasFastBlocks => Network.MinBlockTime is not null;
 
     public SealerSignals Sealer { get; } = new();
+
+    public PushDemand Pushes { get; }
 
     /// <summary>The timestamp at which the definition of the network last changed; null if it never did.</summary>
     public long? RedefinedAt { get; set; }

@@ -13,10 +13,12 @@ internal sealed class TransactionFeature : IPeerFeature, ITransactionHost
     private readonly GatewayContext _context;
     private readonly SharedReads _reads;
 
-    public TransactionFeature(GatewayContext context)
+    public TransactionFeature(GatewayContext context, SessionRegistry sessions)
     {
         (_context, _reads) = (context, new SharedReads(context));
         Relay = new TransactionRelay(context, this, context.Capacity.Bandwidth.Limit);
+        context.Pushes.Add(
+            OptionalPushes.Transactions, isUsed: () => sessions.AllEstablished.Any(), catchUp: Relay.Announcer.AnnounceBacklog);
     }
 
     public PeerState<PeerTransactions> Peers { get; } = new(peer => new PeerTransactions(peer));

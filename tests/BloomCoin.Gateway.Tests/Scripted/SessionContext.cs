@@ -63,7 +63,7 @@ internal sealed class SessionContext : IDisposable, IAsyncDisposable
         };
         Votes = new FinalityFeature(Context, Sessions, new SeenVotes(Time));
         Blocks = new BlockFeature(Context, Sessions, Votes.Peers, Votes.Relay.Votes.Audience, gossip, new SiloConditions(Time));
-        Transactions = new TransactionFeature(Context);
+        Transactions = new TransactionFeature(Context, Sessions);
         Gossip = new PhaseGossip(Context, Sessions, gossip);
         Addresses = new AddressRelay(Context, Sessions);
         Messages = new MessageTable([Blocks, Votes, Transactions, Gossip, Addresses]);
