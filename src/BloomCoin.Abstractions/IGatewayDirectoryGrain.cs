@@ -49,9 +49,7 @@ internal sealed record GatewayReport(
     [Id(5)]
     public string? Trusted { get; init; }
 
-    /// <summary>The sealers to which it is connected.</summary>
-    [Id(6)]
-    internal Hash256[]? Sealers { get; init; }
+    // Id 6 was used by earlier releases.
 
     /// <summary>The addresses to which it has outbound connections. At most 256 are used.</summary>
     [Id(7)]
@@ -60,7 +58,41 @@ internal sealed record GatewayReport(
     /// <summary>Whether it has a peer that is no stranger.</summary>
     [Id(8)]
     internal bool HasContact { get; init; }
+
+    /// <summary>Its connections to other sealers, the oldest first. Null from an older gateway.</summary>
+    [Id(9)]
+    internal SealerLink[]? Links { get; init; }
 }
+
+/// <summary>A lasting connection between this node and another sealer.</summary>
+/// <param name="Connection">Identifies the connection.</param>
+/// <param name="Key">The key of the other sealer.</param>
+/// <param name="Node">Equal for all connections to one running node.</param>
+/// <param name="Dialled">The address that this node has dialled; null if the other sealer has opened the connection.</param>
+/// <param name="Target">The configured peer as which it was dialled; null for any other connection.</param>
+/// <param name="IsProven">Whether it has outlasted the time in which the keepalive gives up a dead connection.</param>
+[GenerateSerializer, Immutable, Alias("gateway.link.v1")]
+internal sealed record SealerLink(
+    [property: Id(0)] Guid Connection,
+    [property: Id(1)] Hash256 Key,
+    [property: Id(2)] string Node,
+    [property: Id(3)] IPEndPoint? Dialled,
+    [property: Id(4)] string? Target,
+    [property: Id(5)] bool IsProven);
+
+/// <summary>What one gateway does about the links to other sealers (spec/fast-blocks 4).</summary>
+/// <param name="Surplus">Its connections that it closes.</param>
+/// <param name="CoveredTargets">The configured peers that it does not dial.</param>
+/// <param name="CoveredNodes">The nodes that its search for peers does not dial.</param>
+/// <param name="Wanted">The addresses that it dials: their sealers are no configured peers, and only one gateway is linked to them.</param>
+/// <param name="Keys">The sealer's key for each link of the cluster.</param>
+[GenerateSerializer, Immutable, Alias("gateway.linkplan.v1")]
+internal sealed record LinkPlan(
+    [property: Id(0)] Guid[] Surplus,
+    [property: Id(1)] string[] CoveredTargets,
+    [property: Id(2)] string[] CoveredNodes,
+    [property: Id(3)] IPEndPoint[] Wanted,
+    [property: Id(4)] Dictionary<Guid, Hash256> Keys);
 
 /// <summary>The number of connections of one network.</summary>
 /// <param name="Network">The key of the /16 or IPv6 /32, as NetworkGroup computes it; never 0.</param>
@@ -104,9 +136,7 @@ internal sealed record ClusterView(
     [Id(10)]
     public int? FewestConnections { get; init; }
 
-    /// <summary>The copies of a payment that the receiver sends to each sealer. Null from an older directory.</summary>
-    [Id(11)]
-    internal IReadOnlyDictionary<Hash256, int>? PaymentCopies { get; init; }
+    // Id 11 was used by earlier releases.
 
     /// <summary>The addresses to which the other gateways have outbound connections. The receiver's search for peers skips them.</summary>
     [Id(12)]
@@ -115,4 +145,8 @@ internal sealed record ClusterView(
     /// <summary>Whether another gateway has a peer that is no stranger.</summary>
     [Id(13)]
     internal bool OthersHaveContact { get; init; }
+
+    /// <summary>The receiver's part in the links to other sealers. Null from an older directory.</summary>
+    [Id(14)]
+    internal LinkPlan? Links { get; init; }
 }

@@ -50,6 +50,7 @@ public static class GatewayServices
 
             .AddSingleton<BanView>()
             .AddSingleton<BanHeartbeat>()
+            .AddSingleton<SealerLinks>()
             .AddSingleton<DirectoryHeartbeat>()
             .AddSingleton<CredentialRenewal>()
             .AddSingleton<Admission>()

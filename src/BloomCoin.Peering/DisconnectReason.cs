@@ -64,7 +64,7 @@ public enum DisconnectReason
 
     /// <summary>
     /// The node tried one more peer because its tip was stale, and this peer's last block announcement was the oldest. Or a
-    /// peer of another network has taken the place of this spare one. No penalty.
+    /// peer of another network has taken the place of this spare one. Or the node has enough other links to this sealer. No penalty.
     /// </summary>
     ExtraOutbound,
 

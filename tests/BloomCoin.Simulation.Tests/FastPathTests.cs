@@ -93,9 +93,9 @@ public sealed class FastPathTests : IDisposable
     }
 
     [Fact]
-    public void A_sealer_with_five_gateways_gets_three_copies_of_a_payment_and_no_gateway_passes_it_on()
+    public void A_sealer_with_three_linked_gateways_gets_a_payment_on_each_link_and_no_gateway_passes_it_on()
     {
-        _nodes[0].Gateways = 5;
+        _nodes[0].Gateways = 3;
         _nodes.ForEach(node => node.Dials.Remove(_nodes[0]));
         _nodes[0].Dials.AddRange([.. _nodes.Skip(1).Except(_nodes[0].Dials)]);
         WarmUp();

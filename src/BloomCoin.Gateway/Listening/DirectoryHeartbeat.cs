@@ -1,8 +1,6 @@
 using System.Net;
 using BloomCoin.Abstractions;
-using BloomCoin.Chain;
 using BloomCoin.Gateway.Sessions;
-using BloomCoin.Peering.Transactions;
 using Microsoft.Extensions.Options;
 
 namespace BloomCoin.Gateway.Listening;
@@ -13,7 +11,7 @@ namespace BloomCoin.Gateway.Listening;
 /// </summary>
 /// <remarks>While the directory cannot be reached, the last answer stays valid, and this gateway limits its own connections.</remarks>
 internal sealed class DirectoryHeartbeat(
-    GatewayContext context, SessionRegistry sessions, Admission admission, PeerShedding shedding, TransactionRelay transactions,
+    GatewayContext context, SessionRegistry sessions, Admission admission, PeerShedding shedding, SealerLinks links,
     IOptions<GatewayOptions> options)
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
@@ -21,12 +19,11 @@ internal sealed class DirectoryHeartbeat(
     /// <summary>The minimum time between two reports.</summary>
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(200);
 
-    private readonly PaymentCopies _copies = transactions.Announcer.Spread.Copies;
     private readonly Lock _learning = new();
     private string[] _addresses = [];
 
-    /// <summary>The sealers in the last report.</summary>
-    private Hash256[] _sealers = [];
+    /// <summary>The links in the last report.</summary>
+    private SealerLink[] _links = [];
 
     private IGatewayDirectoryGrain Directory => context.Grains.GetGrain<IGatewayDirectoryGrain>(IGatewayDirectoryGrain.Key);
 
@@ -45,7 +42,8 @@ internal sealed class DirectoryHeartbeat(
             var reported = context.Time.GetTimestamp();
             while (await timer.WaitForNextTickAsync(stopping))
             {
-                if (!admission.HasChanged && _copies.Keys == _sealers && context.Time.GetElapsedTime(reported) < Period) continue;
+                var isDue = admission.HasChanged || context.Time.GetElapsedTime(reported) >= Period;
+                if (!isDue && links.List().SequenceEqual(_links)) continue;
                 reported = context.Time.GetTimestamp();
                 await Report();
             }
@@ -77,7 +75,7 @@ internal sealed class DirectoryHeartbeat(
             var networks = view.OtherNetworks.ToDictionary(network => network.Network, network => network.Connections);
             admission.Learn(view.OtherConnections, networks);
             shedding.Apply(view);
-            _copies.Share = view.PaymentCopies;
+            links.Follow(view.Links);
         }
 
         foreach (var (network, count) in view.Drop) admission.Drop(network, count);
@@ -98,12 +96,12 @@ internal sealed class DirectoryHeartbeat(
         try
         {
             var (connections, networks) = admission.Report();
-            _sealers = _copies.Keys;
+            _links = links.List();
             Take(await Directory.Report(new GatewayReport(
                 context.Silo, context.Nonce, _addresses, connections, [.. networks.Select(network => new NetworkCount(network.Key, network.Value))])
             {
                 Trusted = options.Value.Trusted,
-                Sealers = _sealers,
+                Links = _links,
                 Outbound = [.. sessions.KnownEstablished.Where(session => session.Outbound).Select(session => session.Connection.Remote)],
                 HasContact = sessions.HasContact,
             }));

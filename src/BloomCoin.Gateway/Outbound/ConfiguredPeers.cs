@@ -12,6 +12,7 @@ using Microsoft.Extensions.Options;
 namespace BloomCoin.Gateway.Outbound;
 
 /// <summary>Maintains a connection to each peer in <see cref="GatewayOptions.Connect"/>, unless an operator has banned it.</summary>
+/// <remarks>In a cluster, a gateway leaves a sealer to the other gateways while those have enough links to it.</remarks>
 internal sealed class ConfiguredPeers(
     GatewayContext context, SessionRegistry sessions, SessionHost host, BanView bans, IOptions<GatewayOptions> options)
 {
@@ -36,6 +37,10 @@ internal sealed class OutboundConnector(
     /// <summary>For this long after the target has led to this node itself, its other addresses are preferred.</summary>
     private static readonly TimeSpan AvoidOwn = TimeSpan.FromSeconds(20);
 
+    /// <summary>The interval at which a gateway that stands by notices that its plan has expired.</summary>
+    private static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(1);
+
+    private readonly string _name = Chain.HostAndPort.Format(target.Host, target.Port);
     private readonly OncePerMinute _logFailure = new(context.Time);
     private volatile MissingPeer? _missing;
     private volatile RedialPolicy? _policy;
@@ -67,15 +72,16 @@ internal sealed class OutboundConnector(
     {
         try
         {
-            _policy = new RedialPolicy(context.Random, context.Time);
+            Reset();
             while (true)
             {
+                await StandBy(stopping);
                 var redefined = context.Network.Redefined;
                 var wait = await DialAndHold(stopping);
                 context.Log.DialAgain(target.Host, target.Port, wait);
                 await redefined.WaitAsync(wait, context.Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 stopping.ThrowIfCancellationRequested();
-                if (redefined.IsCompleted) _policy.OnRedefined();
+                if (redefined.IsCompleted) _policy!.OnRedefined();
             }
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
@@ -84,6 +90,24 @@ internal sealed class OutboundConnector(
         }
     }
 
+    /// <summary>Waits while other links cover the target.</summary>
+    /// <remarks>
+    /// The target is then neither missing nor tried. So a sealer that starts takes no report of this gateway for the peer's absence, and
+    /// asks the gateways to dial.
+    /// </remarks>
+    private async Task StandBy(CancellationToken stopping)
+    {
+        for (var changed = context.Links.Changed; context.Links.CoversTarget(_name); changed = context.Links.Changed)
+        {
+            Reset();
+            await changed.WaitAsync(LookAgain, context.Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            stopping.ThrowIfCancellationRequested();
+            Reset();   // a policy counts its time from its creation
+        }
+    }
+
+    private void Reset() => (_policy, _missing, _session) = (new RedialPolicy(context.Random, context.Time), null, null);
+
     /// <returns>The pause before the next attempt.</returns>
     private async Task<TimeSpan> DialAndHold(CancellationToken stopping)
     {
@@ -91,7 +115,15 @@ internal sealed class OutboundConnector(
         try
         {
             if (await Dial(stopping) is not { } socket) return NoteOwn(begun);
-            var held = await host.HoldOutbound(socket, onEstablished: NoteReached, stopping: stopping);
+            var held = await host.HoldOutbound(
+                socket, begun: session => (session.IsMaintained, session.Target) = (true, _name), onEstablished: NoteReached,
+                stopping: stopping);
+            if (held.Reason == DisconnectReason.ExtraOutbound)
+            {
+                Reset();
+                return TimeSpan.Zero;
+            }
+
             if (held.Reason == DisconnectReason.SelfConnection) return NoteOwn(begun);
             Miss(held.Established is null ? begun : context.Time.GetTimestamp(), held.Cause);
 

@@ -26,6 +26,9 @@ internal sealed class OutboundDials(
     /// <summary>The time limit for the answer of a peer that is dialled only to request addresses.</summary>
     private static readonly TimeSpan AnswerTime = TimeSpan.FromSeconds(30);
 
+    /// <summary>How long an address is taken to lead to the node that has last answered there.</summary>
+    private static readonly TimeSpan NodeStays = TimeSpan.FromMinutes(10);
+
     private readonly ConcurrentDictionary<NetworkAddress, OutboundDial> _dials = new();
     private readonly ConcurrentQueue<(OutboundDial Dial, TimeSpan Connected)> _ended = new();
     private readonly DialBackoffs _backoffs = CreateBackoffs(context);
@@ -36,8 +39,8 @@ internal sealed class OutboundDials(
     private readonly IPEndPoint[] _configured =
         [.. options.Connect.Select(target => IPEndPoint.TryParse(target, out var endpoint) ? endpoint : null).OfType<IPEndPoint>()];
 
-    /// <summary>The addresses at which a sealer has answered.</summary>
-    private readonly RecentSet<NetworkAddress> _sealers = new(DialBackoffs.Limit);
+    /// <summary>The addresses at which a sealer has answered, with its node and the timestamp at which that connection ended.</summary>
+    private readonly RecentMap<NetworkAddress, (string Node, long At)> _sealers = new(DialBackoffs.Limit);
 
     private NetworkDefinition? _definition;
 
@@ -84,12 +87,20 @@ internal sealed class OutboundDials(
         }
     }
 
+    /// <summary>Dials the sealers that only one other gateway reaches. The search would skip that gateway's addresses.</summary>
+    public void DialWanted(CancellationToken stopping)
+    {
+        if (context.Links.Wanted is not { Count: > 0 } wanted) return;
+        foreach (var address in wanted.Except(ListTaken())) Begin(address, OutboundKind.AwaitedSeed, stopping);
+    }
+
     /// <summary>Starts the backoff of every address whose dial has ended, unless a new definition may have ended it.</summary>
     public void ProcessEnded()
     {
         while (_ended.TryDequeue(out var ended))
         {
-            if (ended.Dial.Session?.Rank == PeerRank.Sealer) _sealers.Add(ended.Dial.Address);
+            if (ended.Dial.Session is { Rank: PeerRank.Sealer } sealer)
+                _sealers.Set(ended.Dial.Address, (sealer.Node, context.Time.GetTimestamp()));
             if (!ended.Dial.Redefined.IsCompleted) BackOff(_backoffs, ended.Dial.Address, ended.Connected);
         }
     }
@@ -101,7 +112,7 @@ internal sealed class OutboundDials(
     private void BackOff(DialBackoffs backoffs, NetworkAddress address, TimeSpan connected)
     {
         backoffs.Ended(address, connected);
-        if (_sealers.Contains(address) || (!context.Membership.Keys.IsEmpty && seeds.Contains(address))) backoffs.Shorten(address);
+        if (_sealers.ContainsKey(address) || (!context.Membership.Keys.IsEmpty && seeds.Contains(address))) backoffs.Shorten(address);
     }
 
     /// <summary>
@@ -178,15 +189,20 @@ internal sealed class OutboundDials(
     }
 
     /// <summary>
-    /// Checks what the address book does not know: bans, this node's own addresses, network shares, and peers that are connected already.
+    /// Checks what the address book does not know: bans, this node's own addresses, network shares, and nodes that are connected already.
     /// </summary>
     private bool MayDial(IPEndPoint address) =>
         !IsBanned(PeerAddress.AccountOf(address.Address))
         && !context.Cluster.Addresses.IsReported(address)
+        && !IsCovered(NetworkAddress.From(address))
         && admission.MayDial(address.Address)
         && (context.Trusted.Contains(address.Address)
             || !sessions.AllEstablished.Any(session => !session.Rank.IsTrusted()
                 && NetworkAddress.From(session.Connection.Remote).Address == NetworkAddress.From(address).Address));
+
+    /// <summary>Returns whether an address leads to a sealer that has enough links. A cluster has an address for each gateway.</summary>
+    private bool IsCovered(NetworkAddress address) => _sealers.TryGetValue(address, out var last)
+        && context.Time.GetElapsedTime(last.At) < NodeStays && context.Links.CoversNode(last.Node);
 
     /// <summary>Where keys count, an address with an automatic ban is dialled, and must then prove a key of the network.</summary>
     private bool IsBanned(string account) =>
@@ -236,6 +252,7 @@ internal sealed class OutboundDials(
     private void Begun(OutboundDial dial, PeerSession session, CancellationToken stopping)
     {
         dial.Session = session;
+        session.IsMaintained = dial.Kind is OutboundKind.Chosen or OutboundKind.Spare or OutboundKind.AwaitedSeed;
         if (bans.IsBanned(session.Account)) session.Trust.RefuseStranger(AdmissionRefusal.Banned.ToCause());
         if (stopping.IsCancellationRequested) dial.Close(DisconnectReason.ShuttingDown, "this node is stopping");
     }

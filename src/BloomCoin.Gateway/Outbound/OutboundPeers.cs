@@ -134,6 +134,7 @@ internal sealed partial class OutboundPeers
     {
         _policy.OnTip(_context.Tip.Height);
         _alone = _sessions.HasContact || _context.Cluster.HasContact ? null : _alone ?? _context.Time.GetTimestamp();
+        _dials.DialWanted(stopping);
         await _dials.Beat();
         for (var steps = 0; steps < MaxStepsPerBeat; steps++)
         {

@@ -46,7 +46,7 @@ internal sealed class GatewayContext : IRelayContext, IDisposable
         Budgets = new AddressBudgets(grains, silo, ofAddress, time, Log);
         Capacity = new SharedCapacity(options.Value.BandwidthOn(network), time);
         HandshakeLimiter = new HandshakeLimiter(trusted, time);
-        Pushes = new PushDemand(time);
+        (Pushes, Links) = (new PushDemand(time), new LinkOrders(time));
         LogFailedAnswer = new OncePerMinute(time);
         LogOutdatedCredential = new OncePerMinute(time);
         Membership = new Membership(network, () => NetworkKeys.FinalHeightOf(network.Definition, Tip.Height, Finality?.FinalHeight), tls);
@@ -62,6 +62,8 @@ internal sealed class GatewayContext : IRelayContext, IDisposable
     public SealerSignals Sealer { get; } = new();
 
     public PushDemand Pushes { get; }
+
+    public LinkOrders Links { get; }
 
     /// <summary>The timestamp at which the definition of the network last changed; null if it never did.</summary>
     public long? RedefinedAt { get; set; }

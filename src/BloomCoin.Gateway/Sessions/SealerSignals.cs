@@ -21,6 +21,9 @@ internal sealed class SealerSignals
     /// <inheritdoc cref="GatewayPeers.IsClockAhead"/>
     public bool IsClockAhead { get; set; }
 
+    /// <inheritdoc cref="GatewayPeers.LacksSealers"/>
+    public bool LacksSealers { get; set; }
+
     public void SeekNodes() => NodesSought?.Invoke(this, EventArgs.Empty);
 
     public GatewayPeers CreateReport(SiloAddress gateway, IEnumerable<SyncPeer> peers)
@@ -30,6 +33,7 @@ internal sealed class SealerSignals
         {
             IsKeyShared = IsKeyShared,
             IsClockAhead = IsClockAhead,
+            LacksSealers = LacksSealers,
             IsBlockRequested = IsBlockRequested(),
         };
         return reach?.AddTo(report) ?? report with { IsDialling = true, MissesPeers = true };

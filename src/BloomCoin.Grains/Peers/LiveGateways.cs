@@ -2,7 +2,6 @@ using BloomCoin.Abstractions;
 using BloomCoin.Grains.Hosting;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Admission;
-using BloomCoin.Peering.Transactions;
 
 namespace BloomCoin.Grains.Peers;
 
@@ -19,6 +18,10 @@ internal sealed class LiveGateways(Func<SiloAddress, bool> isDead, TimeProvider 
 
     /// <summary>The most outbound connections that are used from one report. Another gateway may dial further ones a second time.</summary>
     public const int MaxOutbound = 256;
+
+    /// <summary>The most links to sealers that are used from one report. Further ones are never closed as surplus.</summary>
+    // Memory: 300 KB. Tests: LiveGatewaysTests.
+    public const int MaxLinks = 1024;
 
     /// <summary>The most addresses that are used from one report.</summary>
     public const int MaxAddresses = 4;
@@ -43,7 +46,7 @@ internal sealed class LiveGateways(Func<SiloAddress, bool> isDead, TimeProvider 
 
     /// <summary>
     /// Stores a report, and removes gateways that are dead or have stopped reporting. Returns true if a gateway has joined or left, or has a new
-    /// nonce, new addresses, or other sealers or outbound connections.
+    /// nonce, new addresses, or other links or outbound connections.
     /// </summary>
     public bool Take(GatewayReport report)
     {
@@ -52,12 +55,13 @@ internal sealed class LiveGateways(Func<SiloAddress, bool> isDead, TimeProvider 
             Addresses = [.. report.Addresses.Take(MaxAddresses)],
             Networks = [.. report.Networks.OrderByDescending(network => network.Connections).Take(MaxNetworks)],
             Outbound = [.. (report.Outbound ?? []).Take(MaxOutbound)],
+            Links = [.. (report.Links ?? []).Take(MaxLinks)],
         };
         // A new gateway can be the first to report to a new directory. The older nonce of the others is in far more connections.
         if (_node == 0 || (isSealed && !_members.IsSettled && report.Nonce >> 32 < _node >> 32)) _node = report.Nonce;
         var isNews = _members.Find(report.Gateway) is not { } known
             || known.Nonce != kept.Nonce || !known.Addresses.SequenceEqual(kept.Addresses, StringComparer.Ordinal)
-            || !(known.Sealers ?? []).SequenceEqual(kept.Sealers ?? [])
+            || !known.Links!.SequenceEqual(kept.Links)
             || known.HasContact != kept.HasContact || !known.Outbound!.SequenceEqual(kept.Outbound);
         return _members.Record(report.Gateway, kept) || isNews;
     }
@@ -75,6 +79,7 @@ internal sealed class LiveGateways(Func<SiloAddress, bool> isDead, TimeProvider 
     {
         var others = Reports.Where(report => !report.Gateway.Equals(reader)).ToList();
         var connections = others.Sum(report => report.Connections);
+        var oldestFirst = Reports.OrderBy(report => report.Gateway).ToList();
         return new ClusterView(
             _life,
             ++_sequence,
@@ -90,7 +95,8 @@ internal sealed class LiveGateways(Func<SiloAddress, bool> isDead, TimeProvider 
             OtherOutbound = [.. others.SelectMany(other => other.Outbound!)],
             OthersHaveContact = others.Exists(other => other.HasContact),
             FewestConnections = Reports.Min(report => (int?)report.Connections),
-            PaymentCopies = PaymentCopies.Divide(others.Select(other => (other.Sealers ?? [], other.Gateway.CompareTo(reader) < 0))),
+            Links = LinkPlanner.Plan(
+                oldestFirst.ConvertAll(report => report.Links!), oldestFirst.FindIndex(report => report.Gateway.Equals(reader))),
         };
     }
 

@@ -159,7 +159,10 @@ public enum OutboundKind
     /// <summary>A connection for the time of a sync (<see cref="ConnectionPool"/>).</summary>
     Pooled,
 
-    /// <summary>A permanent connection to a seed that a sealer has waited for. It does not count towards max_peers.</summary>
+    /// <summary>
+    /// A permanent connection to a seed that a sealer has waited for, or a cluster's second link to another sealer. It does not count
+    /// towards max_peers.
+    /// </summary>
     AwaitedSeed,
 
     /// <summary>

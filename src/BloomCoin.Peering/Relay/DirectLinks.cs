@@ -1,3 +1,4 @@
+using System.Collections.Frozen;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Peering.Protocol;
@@ -21,6 +22,9 @@ public sealed class DirectLinks(IRelayHost host)
     public static readonly TimeSpan VoteLateAfter = TimeSpan.FromMilliseconds(500);
 
     private readonly LateCopies _copies = new(host, LateAfter), _votes = new(host, VoteLateAfter);
+
+    /// <summary>The sealer's key for each link of this node, at any of its gateways. What one gateway receives, the node has.</summary>
+    public IReadOnlyDictionary<Guid, Hash256> OfNode { get; set; } = FrozenDictionary<Guid, Hash256>.Empty;
 
     private bool IsOn => host.Network.MinBlockTime is not null;
 
@@ -52,7 +56,7 @@ public sealed class DirectLinks(IRelayHost host)
     {
         if (!IsOn) return;
         var sealers = peers.Where(peer => peer.IsBetweenSealers).ToList();
-        var keys = sealers.Select(peer => peer.Key!.Value).Distinct().Take(LinksMessage.MaxCount).ToHashSet();
+        var keys = sealers.Select(peer => peer.Key!.Value).Union(OfNode.Values).Take(LinksMessage.MaxCount).ToHashSet();
         foreach (var peer in sealers.Where(peer => peer.ReportedLinks?.SetEquals(keys) != true))
         {
             peer.ReportedLinks = keys;

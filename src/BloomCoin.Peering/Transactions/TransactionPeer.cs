@@ -106,9 +106,6 @@ public abstract class TransactionPeer(SendLimits limits, TimeProvider time) : IL
     /// <summary>The sequence number of the peer's next announcement. Maintained by <see cref="TransactionSpread"/>.</summary>
     internal long AnnouncedUpTo { get; set; }
 
-    /// <summary>Whether the peer's key gets new transactions on other connections. Maintained by <see cref="PaymentCopies"/>.</summary>
-    internal bool IsSpare { get; set; }
-
     /// <summary>When the peer last requested transactions. Maintained by <see cref="TransactionSpread"/>.</summary>
     internal long LastRequest { get; set; }
 

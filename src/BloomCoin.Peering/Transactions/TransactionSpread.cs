@@ -53,8 +53,6 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
     /// <summary>The peers of each rank in the order of their turns. Strangers are listeners unless they request transactions.</summary>
     private readonly LinkedList<TransactionPeer> _sealers = [], _chosen = [], _fetchers = [], _listeners = [];
 
-    public PaymentCopies Copies { get; } = new();
-
     /// <summary>The peers of the last round that were neither sealers nor strangers.</summary>
     public int ChosenPeers => _chosen.Count;
 
@@ -140,7 +138,6 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
     public void Announce(IReadOnlySet<Hash256>? confirmed = null, Audience audience = Audience.All)
     {
         ApplyChanges();
-        Copies.MarkSpare(_sealers);
         if (confirmed is { Count: > 0 }) _list.RemoveAll(one => confirmed.Contains(one.Id));
         if (audience == Audience.All) IsSaturated = IsAnyPeerBehind = false;
         if (_list.Count == 0) return;
@@ -187,7 +184,7 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
     }
 
     /// <summary>Gives the peers of a line a turn each. Returns the index of the first announcement that one of them may lack.</summary>
-    /// <param name="line">The peers. Those that were sent something go to its end, except for sealers.</param>
+    /// <param name="line">The peers. Those that were sent something go to its end.</param>
     /// <param name="first">The index of the oldest announcement that they get.</param>
     private int Serve(LinkedList<TransactionPeer> line, int first)
     {
@@ -203,7 +200,7 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
             slowest = Math.Min(slowest, end);
             if (end == start) continue;
             peer.AnnouncedUpTo = _list[end - 1].Number + 1;
-            if (line != _sealers) Move(peer, isProbed && sentNew > 0 ? _listeners : line);
+            Move(peer, isProbed && sentNew > 0 ? _listeners : line);
         }
 
         return slowest;
@@ -222,7 +219,7 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
                 var (_, id, batch, sender) = _list[index];
                 if (batch.Source == connection) continue;
                 if (sender is { } sealer && DirectLinks.Choose(RelayItem.Payment, [sealer], peer) == Delivery.Never) continue;
-                if (!batch.Again && (peer.IsSpare || peer.Known.Contains(id))) continue;
+                if (!batch.Again && peer.Known.Contains(id)) continue;
 
                 // A push would overtake the announced transactions, among which its parent can be.
                 if (_inventory.Count == 0 && _pushes.TryGetValue(id, out var transaction) && peer.TryPush(transaction)) continue;

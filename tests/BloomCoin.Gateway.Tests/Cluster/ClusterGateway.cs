@@ -33,6 +33,8 @@ internal sealed class ClusterGateway(IServiceProvider services, SiloAddress silo
 
     public OtherGateways Members => services.GetRequiredService<GatewayContext>().Cluster;
 
+    public GatewayContext Context => services.GetRequiredService<GatewayContext>();
+
     /// <summary>The tip as this gateway knows it.</summary>
     public TipView Tip => services.GetRequiredService<GatewayContext>().Tip;
 

@@ -133,6 +133,10 @@ internal sealed class GatewayCluster : IAsyncDisposable
     public static Task<GatewayCluster> Start(StoppedClock time, params GatewayOptions[] gateways) =>
         StartIn(NewFolder(), time, ChainParameters.Mainnet, gateways, new GossipOptions(), mining: null, outbound: null);
 
+    /// <summary>Starts such a node with a key, on the clock of other nodes.</summary>
+    public static Task<GatewayCluster> Start(StoppedClock time, ChainParameters network, PrivateKey key, GatewayOptions[] gateways) =>
+        StartIn(NewFolder(), time, network, gateways, new GossipOptions(), mining: null, outbound: null, key);
+
     /// <summary>Starts a silo with one more gateway.</summary>
     public async Task<ClusterGateway> Add(GatewayOptions options)
     {

@@ -97,6 +97,27 @@ public sealed class LinksTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_block_that_a_sealer_has_delivered_to_another_gateway_is_not_taken_for_an_own_one()
+    {
+        var elsewhere = Guid.NewGuid();
+        _gateway.Votes.Relay.Votes.Audience.Links.OfNode = new Dictionary<Guid, Hash256> { [elsewhere] = Author.Address };
+        _gateway.Blocks.OnTip(new TipNews(new HeaderRange(1, ReferenceChain.Headers(1, 1)), ReferenceChain.Block(1), elsewhere));
+        await _cutOff.Peer.Expect(MessageType.Block);
+        await PassUntilLateCopy(_linked, MessageType.Headers);
+    }
+
+    [Fact]
+    public async Task A_gateway_also_reports_the_links_of_the_other_gateways()
+    {
+        var distant = DoubleSha256.Of("distant"u8);
+        _gateway.Votes.Relay.Votes.Audience.Links.OfNode = new Dictionary<Guid, Hash256> { [Guid.NewGuid()] = distant };
+        _gateway.Votes.Beat();
+        var keys = await _linked.Peer.Expect(MessageType.Links);
+        Assert.Equal(4, keys.Length / Hash256.Length);
+        Assert.True(keys.AsSpan().IndexOf(distant.ToArray()) >= 0);
+    }
+
+    [Fact]
     public async Task No_copy_waits_while_an_earlier_height_is_not_final()
     {
         AddBlock(2, _author);

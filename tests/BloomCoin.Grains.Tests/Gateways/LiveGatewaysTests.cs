@@ -168,17 +168,31 @@ public sealed class LiveGatewaysTests
     }
 
     [Fact]
-    public void Three_of_the_gateways_that_reach_a_sealer_send_it_payments_and_a_lost_connection_is_replaced_at_once()
+    public void A_gateway_stands_by_until_a_linked_one_loses_its_link_or_stops_reporting()
     {
-        var sealer = DoubleSha256.Of("sealer"u8);
-        int[] gateways = [2, 3, 4, 5, 6];
-        _live.Take(Report(1));
-        foreach (var gateway in gateways) _live.Take(Report(gateway) with { Sealers = [sealer] });
-        Assert.Equal([1, 1, 1, 0, 0], gateways.Select(gateway => View(gateway).PaymentCopies![sealer]));
+        foreach (var gateway in new[] { 2, 3 }) _live.Take(Report(gateway) with { Links = [Link()] });
+        _live.Take(Report(1));   // as a gateway of an earlier release reports
+        Assert.Equal(["peer:1"], View(1).Links!.CoveredTargets);
 
-        Assert.True(_live.Take(Report(2) with { Sealers = [] }));
-        Assert.Equal([1, 1, 1, 0], gateways.Skip(1).Select(gateway => View(gateway).PaymentCopies![sealer]));
+        Assert.True(_live.Take(Report(2) with { Links = [] }));
+        Assert.Empty(View(1).Links!.CoveredTargets);
+
+        _live.Take(Report(2) with { Links = [Link()] });
+        Assert.NotEmpty(View(1).Links!.CoveredTargets);
+        _time.Advance(TimeSpan.FromSeconds(10));
+        Assert.True(_live.Take(Report(1)));
+        Assert.Empty(View(1).Links!.CoveredTargets);
     }
+
+    [Fact]
+    public void The_links_of_a_report_are_bounded()
+    {
+        _live.Take(Report(1) with { Links = [.. Enumerable.Range(0, LiveGateways.MaxLinks + 1).Select(_ => Link())] });
+        Assert.Equal(LiveGateways.MaxLinks, View(1).Links!.Keys.Count);
+    }
+
+    private static SealerLink Link() =>
+        new(Guid.NewGuid(), DoubleSha256.Of("sealer"u8), "node", new IPEndPoint(IPAddress.Loopback, 1), "peer:1", IsProven: true);
 
     private static SiloAddress Silo(int number) => SiloAddress.New(new IPEndPoint(IPAddress.Loopback, number), 1);
 

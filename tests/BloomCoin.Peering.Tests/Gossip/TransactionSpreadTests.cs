@@ -209,43 +209,11 @@ public sealed class TransactionSpreadTests
         Assert.False(_spread.NoteSender(Pay(1)[0], ConnectSealer(DoubleSha256.Of("sealer"u8), links: [])));
 
     [Fact]
-    public void A_sealer_gets_a_new_payment_on_its_three_newest_connections_and_a_repeated_one_on_all()
+    public void Each_link_to_a_sealer_carries_every_payment()
     {
-        var gateways = Enumerable.Range(0, 8).Select(_ => ConnectSealer(DoubleSha256.Of("cluster"u8), links: [])).ToList();
-        Pay(1);
-        _spread.End(gateways[^1]);
-        _spread.Add(Hash256.Join(Pay(1)), source: null, again: true);
-        _spread.Announce();
-        Assert.Equal([1, 1, 1, 1, 2, 3, 3, 1], gateways.Select(gateway => gateway.Heard.Count));
-    }
-
-    [Fact]
-    public void However_a_cluster_is_connected_a_sealer_gets_at_most_three_copies_from_as_many_gateways_as_possible()
-    {
-        var keys = Invent(3);
-        Gen.Int[0, 2].Select(index => keys[index]).Array[0, 6].Array[1, 10].Seeded().Sample(connections =>
-        {
-            var spreads = Array.ConvertAll(connections, _ => new TransactionSpread(10, new AnnouncementBudget(0, _time), _time));
-            var peers = connections.Index()
-                .SelectMany(one => one.Item, (one, key) => (one.Index, Peer: new Peer(PeerRank.Sealer, _time) { Sealer = (key, []) }))
-                .ToList();
-            peers.ForEach(one => spreads[one.Index].Begin(one.Peer));
-            Array.ForEach(spreads, spread => spread.Announce());
-            foreach (var (index, spread) in spreads.Index())
-            {
-                var others = spreads.Index().Where(other => other.Index != index);
-                spread.Copies.Share = PaymentCopies.Divide(others.Select(other => (other.Item.Copies.Keys, other.Index < index)));
-                spread.Add(new byte[Hash256.Length], source: null, again: false);
-                spread.Announce();
-            }
-
-            foreach (var sealer in peers.GroupBy(one => one.Peer.Key))
-            {
-                var senders = sealer.Where(one => one.Peer.Heard.Count > 0).Select(one => one.Index).ToList();
-                Assert.InRange(senders.Count, 1, 3);
-                Assert.Equal(Math.Min(3, sealer.DistinctBy(one => one.Index).Count()), senders.Distinct().Count());
-            }
-        });
+        var links = Enumerable.Range(0, 4).Select(_ => ConnectSealer(DoubleSha256.Of("cluster"u8), links: [])).ToList();
+        var payments = Pay(1);
+        Assert.All(links, link => Assert.Equal(payments, link.Heard));
     }
 
     private Hash256[] Invent(int count) => [.. Enumerable.Range(0, count).Select(_ => DoubleSha256.Of(BitConverter.GetBytes(_made++)))];

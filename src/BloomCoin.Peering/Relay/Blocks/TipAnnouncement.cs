@@ -25,7 +25,7 @@ internal sealed class TipAnnouncement(IRelayContext context, IBlockHost host, Ne
     {
         using var span = Instrumentation.Source.StartActivity("bloom.tip.announce", ActivityKind.Producer);
         var (tip, height) = (BlockHeader.HashOf(news.Headers[news.Headers.Count - 1]), news.Headers.End - 1);
-        Hash256[] origins = news.Source is { } source && host.Find(source)?.Link.Key is { } key ? [key] : [];
+        Hash256[] origins = news.Source is { } source && FindKey(source) is { } key ? [key] : [];
         var known = host.KnownPeers.Where(peer => peer.Link.Id != news.Source)
             .ToLookup(peer => voters.Links.ChooseAt(height, RelayItem.Block, origins, peer.Link));
         foreach (var peer in known[Delivery.IfLate]) voters.Links.Postpone(peer.Link, height, () => SendLate(peer, news, tip));
@@ -60,6 +60,10 @@ internal sealed class TipAnnouncement(IRelayContext context, IBlockHost host, Ne
         // The sync of a sealer compares the chains and the clocks of its peers by their headers.
         foreach (var peer in SelectUnaware(host.KnownPeers, PeerRank.Sealer, news with { IsByVotes = false }, tip)) peer.SendHeaders(range);
     }
+
+    /// <summary>Returns the key that a connection has proved, at this gateway or at another one; null if there is none.</summary>
+    private Hash256? FindKey(Guid connection) =>
+        host.Find(connection)?.Link.Key ?? (voters.Links.OfNode.TryGetValue(connection, out var key) ? key : null);
 
     /// <summary>Sends the header of a block that a sealer should have got from another one. Does nothing after a newer tip.</summary>
     private void SendLate(BlockPeer peer, TipNews news, Hash256 tip)
