@@ -61,16 +61,20 @@ internal sealed class PeerConditions(
         (var wasDialling, _isDialling) = (_isDialling, GetReach().IsDialling);
         if (_isDialling != wasDialling) sessions.SignalChange();
         conditions.ReportFromPeers(ConditionKind.ClockDiffers, DescribeClock());
-        context.Sealer.IsClockAhead = IsClockAhead();
+        JudgeClock();
         conditions.Report(ConditionKind.DefinitionOutdated, DescribeDefinition() ?? DescribeLists());
         ReportMissing();
     }
 
     /// <summary>Only trusted peers count, because the answer keeps the sealer from sealing.</summary>
-    private bool IsClockAhead() => ClockDifference.StopsSealer(
-        GetLeads(session => session.Rank.IsTrusted() ? session.Clock?.CertainLead : null),
-        TimeSpan.FromSeconds(context.Network.Rules.MaxSecondsAhead),
-        context.Network.Definition is { } definition ? SealerList.At(definition, context.Tip.Height + 1) : null);
+    private void JudgeClock()
+    {
+        var leads = GetLeads(session => session.Rank.IsTrusted() ? session.Clock?.CertainLead : null);
+        var allowed = TimeSpan.FromSeconds(context.Network.Rules.MaxSecondsAhead);
+        var list = context.Network.Definition is { } definition ? SealerList.At(definition, context.Tip.Height + 1) : null;
+        context.Sealer.IsClockAhead = ClockDifference.StopsSealer(leads, allowed, list);
+        context.Sealer.IsClockAccepted = ClockDifference.IsAccepted(leads, allowed);
+    }
 
     private List<PeerLead> GetLeads(Func<PeerSession, TimeSpan?> leadOf) =>
     [

@@ -41,6 +41,11 @@ public sealed record ClockDifference(TimeSpan Lead, int Agreeing, int Peers)
                 > Round.CountLiars(list);
     }
 
+    /// <summary>Returns whether there are peers, and at least half of them do not find the clock too far ahead.</summary>
+    /// <remarks>A gateway with such peers contradicts another one whose clock alone is wrong, even if it has only one link.</remarks>
+    public static bool IsAccepted(IEnumerable<PeerLead> peers, TimeSpan allowed) =>
+        OneForEachKey(peers).ToList() is [_, ..] all && 2 * all.Count(peer => peer.Lead >= -allowed) >= all.Count;
+
     /// <summary>Says how a clock stands to one that leads it by this much, as in "50 s ahead of" or "2 hours behind".</summary>
     /// <remarks>The lead is rounded first, because a reading of two hours can lack a few milliseconds.</remarks>
     public static string InWords(TimeSpan lead) =>

@@ -38,6 +38,10 @@ public sealed class ClockVoiceTests
     public void The_warning_counts_a_key_once(string peers, int? agreeing) =>
         Assert.Equal(agreeing, ClockDifference.Judge(Connect(peers), Allowed)?.Agreeing);
 
+    [Theory, InlineData("", false), InlineData("a", true), InlineData("A", false), InlineData("Ab", true), InlineData("ABccc", false)]
+    public void One_peer_can_show_that_the_clock_of_a_gateway_with_few_links_is_right(string peers, bool isAccepted) =>
+        Assert.Equal(isAccepted, ClockDifference.IsAccepted(Connect(peers), Allowed));
+
     private static PeerLead[] Connect(string peers) =>
     [
         .. peers.Select(peer => new PeerLead(peer is 't' or 'T' ? null : KeyOf(peer), TimeSpan.FromMinutes(char.IsUpper(peer) ? -1 : 0))),

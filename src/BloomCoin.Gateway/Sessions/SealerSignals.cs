@@ -21,7 +21,10 @@ internal sealed class SealerSignals
     /// <inheritdoc cref="GatewayPeers.IsClockAhead"/>
     public bool IsClockAhead { get; set; }
 
-    /// <inheritdoc cref="GatewayPeers.LacksSealers"/>
+    /// <summary>Whether most trusted peers of this gateway accept the date of its clock.</summary>
+    public bool IsClockAccepted { get; set; }
+
+    /// <summary>Whether other gateways are linked to sealers to which this one is not.</summary>
     public bool LacksSealers { get; set; }
 
     public void SeekNodes() => NodesSought?.Invoke(this, EventArgs.Empty);
@@ -33,7 +36,7 @@ internal sealed class SealerSignals
         {
             IsKeyShared = IsKeyShared,
             IsClockAhead = IsClockAhead,
-            LacksSealers = LacksSealers,
+            CannotJudgeClock = LacksSealers && !IsClockAccepted,
             IsBlockRequested = IsBlockRequested(),
         };
         return reach?.AddTo(report) ?? report with { IsDialling = true, MissesPeers = true };

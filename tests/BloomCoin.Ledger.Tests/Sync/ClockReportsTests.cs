@@ -11,12 +11,12 @@ public sealed class ClockReportsTests
     [InlineData(true, true, true)]
     [InlineData(true, false, false)]   // the clock of only one gateway is wrong
     [InlineData(false, true, false)]
-    public void Only_a_gateway_with_all_sealers_can_contradict_another(bool isFirstAhead, bool doesSecondLackSealers, bool expected)
+    public void Only_a_gateway_that_can_judge_its_clock_contradicts_another(bool isFirstAhead, bool abstainsSecond, bool expected)
     {
         var scene = new SyncScene(TestBranch.FromGenesis());
         scene.Pass(TimeSpan.Zero);
-        scene.Coordinator.Update(Report(1) with { IsClockAhead = isFirstAhead, LacksSealers = !isFirstAhead });
-        scene.Coordinator.Update(Report(2) with { LacksSealers = doesSecondLackSealers });
+        scene.Coordinator.Update(Report(1) with { IsClockAhead = isFirstAhead, CannotJudgeClock = !isFirstAhead });
+        scene.Coordinator.Update(Report(2) with { CannotJudgeClock = abstainsSecond });
         Assert.Equal(expected, scene.Coordinator.Status(isRunning: false).IsClockAhead);
     }
 
