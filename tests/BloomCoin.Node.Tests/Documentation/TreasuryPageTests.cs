@@ -127,8 +127,9 @@ public sealed partial class TreasuryPageTests : IAsyncDisposable
     private async Task RepeatFirstStatement()
     {
         var (table, drafting) = (_page[Issuing][0].Text, _page[Issuing][1].Text.Replace(".json", "-again.json", StringComparison.Ordinal));
-        foreach (var version in (string[])[table, table.Replace("5000", "5500", StringComparison.Ordinal)])
-            await Follow([("csv", version), ("bash", $"{drafting} # fails")]);
+        await Follow([("csv", table), ("bash", $"{drafting} # fails, and shows paid already")]);
+        var corrected = table.Replace("5000", "5500", StringComparison.Ordinal);
+        await Follow([("csv", corrected), ("bash", $"{drafting} # fails, and shows COMPANY 500.00000000 EUR: paid 6001.5")]);
         Assert.Empty(_folder.GetFiles("*-again.json"));
         await Follow($"{_page[Issuing][^1].Text} # shows paid");
     }
@@ -162,6 +163,11 @@ public sealed partial class TreasuryPageTests : IAsyncDisposable
         await Follow($"{repair} --add SEALER6", Path.GetDirectoryName(NodesDefinition));
         await Start(5);
         await Start(6);
+
+        // The repair ends with one payment that is final at all nodes.
+        await Follow("bloom pay company-2.key RESERVE 1 --id REDEEM-0004 --reference REDEEM-0004");
+        _account -= 1;
+        await Reconcile();
     }
 
     private async Task Reconcile()
@@ -228,7 +234,7 @@ public sealed partial class TreasuryPageTests : IAsyncDisposable
         Report.Line($"$ {line}\n{string.Join('\n', output.Split('\n').Take(30))}");
         Assert.True(code == (comment.StartsWith("fails", StringComparison.Ordinal) ? 1 : 0), $"{line}\nended with {code}: {output}");
         if (words is [.., ">", var file]) await File.WriteAllTextAsync(file, output);
-        if (comment.Split(' ', 2) is ["shows", var shown]) Assert.Contains(Fill(shown), output, StringComparison.Ordinal);
+        if (comment.Split("shows ") is [_, var shown]) Assert.Contains(Fill(shown), output, StringComparison.Ordinal);
         if (comment.Split(' ') is ["prints", var name]) _values[name] = Printed.Match(output).Groups["value"].Value;
     }
 
