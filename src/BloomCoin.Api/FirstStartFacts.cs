@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json.Serialization;
 
 namespace BloomCoin.Api;
@@ -8,6 +9,7 @@ namespace BloomCoin.Api;
 /// <param name="Waiting">Whether the only sealer has an empty database, and waits only for the permission to begin the chain.</param>
 /// <param name="Permitted">Whether the sealer has that permission, and tries its peers before it seals.</param>
 /// <param name="Begun">Whether the node has a block, or its sealer seals.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FirstStartFacts(
     [property: JsonPropertyName("genesis")] string Genesis,
     [property: JsonPropertyName("node_id")] string? NodeId,

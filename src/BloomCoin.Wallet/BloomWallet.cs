@@ -197,6 +197,10 @@ public sealed partial class BloomWallet : IDisposable
 
     public void Dispose() => Payer.Coins.Dispose();
 
+    /// <inheritdoc cref="OrderSeries.FindRest"/>
+    internal async Task<(string Id, WalletOrder? Order)> FindRest(string id, WalletOrder order, CancellationToken cancellation) =>
+        (await FindSeries(id, cancellation)).FindRest(order);
+
     /// <summary>Returns the status of an id, and that of each of its rests.</summary>
     internal async Task<OrderSeries> FindSeries(string id, CancellationToken cancellation)
     {

@@ -61,17 +61,17 @@ public sealed class WholeOrderTests : IDisposable
         foreach (var number in (int[])[0, 2]) _chain.Add(OldRecords.Marked(NewCoin(_key.Address), "x", number, Wages));
         _chain.Add(OldRecords.Marked(NewCoin(_key.Address), "x", 1, order: null, new TransactionOutput(Coin, _key.Address)));
         Assert.Equal(OrderState.Open, (await _wallet.FindOrder("x")).State);   // the last part can follow the third
-        await Assert.ThrowsAsync<PaymentException>(() => Rest.Find(_wallet, "x", Wages, default));
+        await Assert.ThrowsAsync<PaymentException>(() => _wallet.FindRest("x", Wages, default));
 
         Assert.Equal([.. Wages.Payees.Take(200), .. Wages.Payees.Take(400..600)], (await _wallet.Cancel("x")).Paid);
         foreach (var payees in (IEnumerable<Payee>[])[Wages.Payees, Wages.Payees.Reverse()])
         {
-            if (await Rest.Find(_wallet, "x", new WalletOrder(payees), default) is (var id, { } rest)) await _wallet.Pay(id, rest);
+            if (await _wallet.FindRest("x", new WalletOrder(payees), default) is (var id, { } rest)) await _wallet.Pay(id, rest);
         }
 
         Assert.Equal(Searches.Amounts(800), _chain.PaidTo(TestBlocks.Bob).Order());
         var corrected = new WalletOrder([new Payee(TestBlocks.Bob, 801), .. Wages.Payees.Skip(1)]);
-        var refusal = await Assert.ThrowsAsync<PaymentException>(() => Rest.Find(_wallet, "x", corrected, default));
+        var refusal = await Assert.ThrowsAsync<PaymentException>(() => _wallet.FindRest("x", corrected, default));
         Assert.Contains("no such row", refusal.Message, StringComparison.Ordinal);
     }
 
@@ -84,11 +84,11 @@ public sealed class WholeOrderTests : IDisposable
         _chain.Add(OldRecords.Marked(NewCoin(_key.Address), "x#rest1", 0, rest));
         var open = await _wallet.FindOrder("x");
         Assert.Equal((OrderState.Open, 300, 3, null), (open.State, open.Paid.Count, open.UnsentParts, open.NextRest));
-        Assert.Equal("x#rest1", (await Rest.Find(_wallet, "x", Wages, default)).Id);
+        Assert.Equal("x#rest1", (await _wallet.FindRest("x", Wages, default)).Id);
 
         var stopped = await _wallet.Cancel("x");
         Assert.Equal((OrderState.PartlyPaid, 300, "x#rest2"), (stopped.State, stopped.Paid.Count, stopped.NextRest));
-        var (id, others) = await Rest.Find(_wallet, "x", Wages, default);
+        var (id, others) = await _wallet.FindRest("x", Wages, default);
         await _wallet.Pay(id, others!);
         Assert.Equal(Searches.Amounts(800), _chain.PaidTo(TestBlocks.Bob).Order());
 
@@ -104,13 +104,13 @@ public sealed class WholeOrderTests : IDisposable
         var table = new WalletOrder(Wages.Payees.Take(3));
         await _wallet.Pay("x", table.Payees[0]);
         Assert.Equal(OrderState.Cancelled, (await _wallet.Cancel((await _wallet.FindOrder("x")).NextRest!)).State);
-        var refusal = await Assert.ThrowsAsync<PaymentException>(() => Rest.Find(_wallet, "x", table, default));
+        var refusal = await Assert.ThrowsAsync<PaymentException>(() => _wallet.FindRest("x", table, default));
         Assert.Equal((OrderState.Paid, null), (refusal.Order!.State, refusal.Order.NextRest));
 
         await _wallet.Pay("x#rest2", table.Payees[1]);   // as version 0.15.0 does
         Assert.Equal(table.Payees.Take(2), (await _wallet.FindOrder("x")).Paid);
-        await Assert.ThrowsAsync<PaymentException>(() => Rest.Find(_wallet, "x", table, default));
-        Assert.Null((await Rest.Find(_wallet, "x", new WalletOrder(table.Payees.Take(2)), default)).Order);
+        await Assert.ThrowsAsync<PaymentException>(() => _wallet.FindRest("x", table, default));
+        Assert.Null((await _wallet.FindRest("x", new WalletOrder(table.Payees.Take(2)), default)).Order);
     }
 
     [Fact]

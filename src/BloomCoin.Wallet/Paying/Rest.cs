@@ -18,11 +18,6 @@ internal sealed record Rest(IReadOnlyList<Payee> Unpaid, IReadOnlyList<Payee> St
         bool TryMatch(Payee payee) => left.GetValueOrDefault(KeyOf(payee)) > 0 && left[KeyOf(payee)]-- > 0;
     }
 
-    /// <inheritdoc cref="OrderSeries.FindRest"/>
-    public static async Task<(string Id, WalletOrder? Order)> Find(
-        BloomWallet wallet, string id, WalletOrder order, CancellationToken cancellation) =>
-        (await wallet.FindSeries(id, cancellation)).FindRest(order);
-
     /// <summary>Returns each address that has got another sum than the payees ask for it. References and rows do not count.</summary>
     public static List<(Hash256 Address, UInt128 Paid, UInt128 Asked)> Compare(IEnumerable<Payee> payees, IEnumerable<Payee> paid)
     {

@@ -261,13 +261,13 @@ public sealed class ForgettingTests
     }
 
     [Fact]
-    public async Task A_silo_of_the_last_release_can_read_the_wait_and_what_it_writes_has_no_place_and_goes_on()
+    public async Task A_wait_is_stored_with_its_cause_and_a_state_without_a_place_goes_on()
     {
         await using var node = await VotingScene.Start();
         await node.Open(node.Replicate());
         await node.Restart();
         var state = JsonNode.Parse((await node.Storage.Votes.ReadState()).State!)!.AsObject();
-        Assert.Equal("Restored", (string?)state["Wait"]!["Cause"]);
+        Assert.Equal("Moved", (string?)state["Wait"]!["Cause"]);
 
         Assert.True(state.Remove("Wait") && state.Remove("Place"));
         var fence = await node.Storage.Votes.TakeOver();

@@ -254,7 +254,7 @@ public sealed class KnownNodesTests : IAsyncLifetime
         await Restore();
         await Hear(both with { SharedIds = [] });   // one node that has restarted
         Assert.Equal([First], Awaited);
-        await Hear(both with { Nodes = [both.Nodes[0], both.Nodes[1] with { FinalHeight = 1 }] });
+        await Hear(both with { Nodes = [both.Nodes[0], both.Nodes[1] with { FinalHeight = 2 }] });
         Assert.Equal([First], Awaited);
         await Hear(both);
         await ResumeWithAllAnswers();

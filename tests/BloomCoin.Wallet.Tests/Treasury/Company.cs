@@ -102,6 +102,6 @@ internal sealed class Company(Scene scene, Forger forger)
 
     private async Task PayRest(string id, WalletOrder table)
     {
-        if (await Rest.Find(Wallet, id, table, default) is (var name, { } rest)) await Wallet.Pay(name, rest);
+        if (await Wallet.FindRest(id, table, default) is (var name, { } rest)) await Wallet.Pay(name, rest);
     }
 }

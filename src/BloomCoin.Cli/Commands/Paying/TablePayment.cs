@@ -38,7 +38,7 @@ internal sealed class TablePayment(PaySession session, string path, ColumnChoice
             if (_options.PaysRest)
             {
                 if (isAmbiguous) return table.Refuse(_context, path);
-                (id, var rest) = await Rest.Find(wallet, id, order, cancellation);
+                (id, var rest) = await wallet.FindRest(id, order, cancellation);
                 if (rest is null) return EndWithoutRest(id, order);
                 order = rest;
             }
