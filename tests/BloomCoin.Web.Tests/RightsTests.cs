@@ -29,6 +29,7 @@ public sealed class RightsTests
         ["GET /api/v1/bans"] = Right.Operate,
         ["GET /api/v1/scores"] = Right.Operate,
         ["GET /api/v1/nodes"] = Right.Operate,
+        ["GET /api/v1/first-start"] = Right.Operate,
         ["GET /api/v1/backup"] = Right.Operate,
         ["GET /dashboard/1"] = Right.Operate,
     };

@@ -1,6 +1,5 @@
 using BloomCoin.Chain;
 using BloomCoin.Keys;
-using BloomCoin.Wallet.Paying;
 using BloomCoin.Wallet.Signing;
 
 namespace BloomCoin.Wallet.Tests.Treasury;
