@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace BloomCoin.Api;
 
-/// <summary>The answer to GET /first-start and POST /first-start/{id}. At most one of its three states is true.</summary>
+/// <summary>The answer to GET /first-start. At most one of its three states is true.</summary>
 /// <param name="Genesis">The genesis hash of the node's network.</param>
 /// <param name="NodeId">The node ID, which belongs to its database; null if the node has none yet.</param>
 /// <param name="Waiting">Whether the only sealer has an empty database, and waits only for the permission to begin the chain.</param>

@@ -36,7 +36,7 @@ internal sealed class NewKeys(IWalletNode node, Hash256 address, AvailableFacts 
         if (IsOfNode(network, old))
         {
             return $"{old} is the key of a sealer or member, which only an amendment replaces (bloom network propose). "
-                + "To save its coins, pay the amount all to a new key";
+                + "To save its coins, pay the amount all to the address of a new key";
         }
 
         if (isGenerated) return null;

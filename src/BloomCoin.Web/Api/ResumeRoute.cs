@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Mvc;
 
 namespace BloomCoin.Web.Api;
 
-/// <summary>POST /resume, GET /first-start, POST /first-start/{id} and POST /lost/{node}</summary>
+/// <summary>POST /resume, GET /first-start, POST /first-start/{genesis} and POST /lost/{node}</summary>
 internal static class ResumeRoute
 {
     public static void Map(IEndpointRouteBuilder api)
@@ -17,9 +17,9 @@ internal static class ResumeRoute
                 + "An only sealer needs this route after a restore. Others need it only when too many were restored or are lost. "
                 + "An only sealer with an empty database refuses.")
             .ProducesProblem(StatusCodes.Status404NotFound);
-        api.MapGet("/first-start", FindFirstStart).Requires(Right.Operate)
-            .WithName("findFirstStart").WithSummary("Says whether the only sealer of a new network waits to begin its chain").WithTags("Chain");
-        api.MapPost("/first-start/{id}", PermitFirstStart).Requires(Right.Operate)
+        api.MapGet("/first-start", FindFirstStart).Requires(Right.Operate).WithName("findFirstStart").WithTags("Chain")
+            .WithSummary("Says whether the only sealer of a new network waits to begin its chain");
+        api.MapPost("/first-start/{genesis}", PermitFirstStart).Requires(Right.Operate)
             .WithName("permitFirstStart").WithSummary("Carries the permission of bloom network begin to the sealer").WithTags("Chain")
             .WithDescription("Only that command may send it, because the command uses up the file of the first start.")
             .ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status404NotFound);
@@ -40,23 +40,28 @@ internal static class ResumeRoute
     }
 
     private static async Task<FirstStartFacts> FindFirstStart(
-        [FromServices] ISealerClient sealer, [FromServices] ChainParameters network, CancellationToken cancellation) =>
-        Describe(await sealer.FindFirstStart(cancellation), network);
-
-    private static async Task<Results<Ok<FirstStartFacts>, ProblemHttpResult>> PermitFirstStart(
-        [FromServices] ISealerClient sealer, [FromServices] ChainParameters network,
-        [Description("The node_id of GET /first-start.")] string id, CancellationToken cancellation)
+        [FromServices] ISealerClient sealer, [FromServices] ChainParameters network, CancellationToken cancellation)
     {
-        if (!Hash256.TryParse(id, out var nodeId)) return Problem.Malformed("id is not a node ID of 64 hexadecimal digits");
-        var found = await sealer.PermitFirstStart(nodeId, cancellation);
-        return found.NodeId == nodeId && found.State is FirstStartState.Permitted or FirstStartState.Begun
-            ? TypedResults.Ok(Describe(found, network))
-            : Problem.Missing("no sealer waits only for its first start on a database with that ID: see bloom status");
+        var (state, id) = await sealer.FindFirstStart(cancellation);
+        return new(
+            network.GenesisHash.ToString(), id?.ToString(),
+            state == FirstStartState.Waiting, state == FirstStartState.Permitted, state == FirstStartState.Begun);
     }
 
-    private static FirstStartFacts Describe(FirstStart found, ChainParameters network) => new(
-        network.GenesisHash.ToString(), found.NodeId?.ToString(),
-        found.State == FirstStartState.Waiting, found.State == FirstStartState.Permitted, found.State == FirstStartState.Begun);
+    private static async Task<Results<Ok<ResumedFacts>, ProblemHttpResult>> PermitFirstStart(
+        [FromServices] ISealerClient sealer, [FromServices] ChainParameters network,
+        [Description("The genesis hash of the new network.")] string genesis,
+        [Description("The node_id of GET /first-start. The permission holds only for that database.")] string? id,
+        CancellationToken cancellation)
+    {
+        if (!Hash256.TryParse(genesis, out var hash)) return Problem.Malformed("genesis is not a hash of 64 hexadecimal digits");
+        if (hash != network.GenesisHash) return Problem.Missing($"the node has another network, {network.Name} ({network.GenesisHash})");
+        if (!Hash256.TryParse(id, out var nodeId)) return Problem.Malformed("id is not a node ID: use bloom network begin FILE");
+        var found = await sealer.PermitFirstStart(nodeId, cancellation);
+        return found.NodeId == nodeId && found.State is FirstStartState.Permitted or FirstStartState.Begun
+            ? TypedResults.Ok(new ResumedFacts(found.State == FirstStartState.Begun))
+            : Problem.Missing("no sealer waits only for its first start on a database with that ID: see bloom status");
+    }
 
     private static async Task<Results<Ok<LostFacts>, ProblemHttpResult>> DeclareLost(
         [FromServices] ISealerClient sealer,

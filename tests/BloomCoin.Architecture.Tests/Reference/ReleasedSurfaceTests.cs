@@ -14,7 +14,6 @@ public sealed class ReleasedSurfaceTests
     [
         // With each of these, an only sealer could begin a second chain, on which coins were spent again.
         "bloom network first-start", "Bloom:Mining:GuardEmptyStore", "Bloom:Mining:GuardEmptyStore: default `true`",
-        "POST /first-start/{genesis}", "POST /first-start/{genesis}: right 'operate'", "POST /first-start/{genesis}: answer `ResumedFacts`",
     ];
 
     private static readonly string[] Pages = ["bloom.md", "conditions.md", "configuration.md", "http.md", "telemetry.md"];

@@ -37,7 +37,8 @@ public sealed class OnlySealerTests : IAsyncLifetime
 
         Assert.True(Waits);
         var status = await _node.Read(ConditionKind.SealerWaits);
-        Assert.Matches("does not begin a new chain.* every payment since 2026-01-01 00:00:00Z.* backup.* bloom network begin.* new network$", status);
+        Assert.Matches(
+            "does not begin a new chain.* every payment since 2026-01-01 00:00:00Z.* backup.* bloom network begin.* new network$", status);
         Assert.DoesNotContain("resume", status, StringComparison.Ordinal);
     }
 

@@ -1,4 +1,5 @@
 using System.Runtime.Versioning;
+using BloomCoin.Keys;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Node.Tests.Released;
 using BloomCoin.Node.Tests.Verbs;
@@ -78,8 +79,10 @@ public sealed class LostPageTests(PostgreSqlServer server)
     private static async Task FillEveryTable(OwnNetwork network, NodeStore store)
     {
         await using var node = await HostedNode.Start(network.Sealer(0, store));
-        var (key, next) = (network.KeyPath(0), Path.Combine(store.Directory, "next.key"));
-        await Eventually.Passes(() => VerbOutput.Facts(node, "pay", key, ReleasedNetwork.Payee, "1", "--id", "first"));
+        var (key, next) = (Path.Combine(store.Directory, "company.key"), Path.Combine(store.Directory, "next.key"));
+        using var company = PrivateKey.Generate();
+        KeyFile.Create(key, company);
+        await Eventually.Passes(() => VerbOutput.Facts(node, "pay", network.KeyPath(0), $"{company.Address}", "10", "--id", "first"));
         await Succeed("network", "propose", "--signers");
         await Succeed("rekey", key, next);
         await Succeed("pay", next, ReleasedNetwork.Payee, "1", "--id", "second", "--reference", "INV-2");

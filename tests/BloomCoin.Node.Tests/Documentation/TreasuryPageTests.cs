@@ -3,10 +3,12 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using BloomCoin.Abstractions;
 using BloomCoin.Api;
 using BloomCoin.Node.Hosting;
 using BloomCoin.Node.Tests.Processes;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace BloomCoin.Node.Tests.Documentation;
 
@@ -216,6 +218,9 @@ public sealed partial class TreasuryPageTests : IAsyncDisposable
             _folder.CreateSubdirectory("etc");
             File.Copy(Path.Combine(_folder.FullName, "euro", "network.json"), NodesDefinition);
             for (var number = 1; number <= Sealers; number++) await Start(number);
+            var chain = _nodes[0].Host.Application.Services.GetRequiredService<IGrainFactory>().GetGrain<IChainGrain>(0);
+            await Eventually.True("the first sealer has met the others", async () => !(await chain.GetEnd()).IsSealingHeld);
+            await Eventually.Passes(() => Follow("bloom balance RESERVE"));   // which fails while the node is not current
         }
     }
 

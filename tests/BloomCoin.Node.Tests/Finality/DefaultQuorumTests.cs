@@ -15,8 +15,10 @@ public sealed class DefaultQuorumTests
     public async Task One_key_on_both_sides_of_a_partition_makes_no_two_conflicting_payments_final()
     {
         var quorum = await ReadDefaultQuorum();
-        await using var network =
-            new RelayedNetwork(nodes: 6, plain => plain with { Sealers = [.. plain.Sealers.Take(5)], Quorum = quorum }) { Trust = "Trusted=" };
+        await using var network = new RelayedNetwork(6, plain => plain with { Sealers = [.. plain.Sealers.Take(5)], Quorum = quorum })
+        {
+            Trust = "Trusted=",
+        };
         network.Divide([0, 1, Original], [2, 3, Twin]);
         await network.Start(0, 1, 2, 3, Original);
         var twin = network.SettingsOf(Twin);

@@ -101,7 +101,8 @@ public sealed class EmptyStoreTests(PostgreSqlServer server)
         Assert.Equal((0, false), ((await Bloom.Run(network[0], "network", "begin", definition)).Code, File.Exists(moved)));
         await network.Pay(0);
         Assert.Matches(@"bloom_node_only_sealer\S* 1\b", await process.Metrics());   // which keeps BloomNoPeers silent
-        Assert.Equal((0, "the chain has begun already, so nothing has changed"), await Bloom.Run(network[0], "network", "begin", definition));
+        Assert.Equal(
+            (0, "the chain has begun already, so nothing has changed"), await Bloom.Run(network[0], "network", "begin", definition));
 
         await network.Stop(0);
         using var empty = NodeStore.Sqlite();

@@ -124,7 +124,7 @@ internal sealed class ApiDocument(JsonNode root)
         public string Valid => Name switch
         {
             "block" => "1",
-            "txid" or "address" or "id" => new string('a', 64),
+            "txid" or "address" or "id" or "genesis" => new string('a', 64),
             "names" => new string('a', 32),
             "peer" => "203.0.113.7:8333",
             "sort" => "Bytes",

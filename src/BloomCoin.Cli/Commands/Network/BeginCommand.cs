@@ -39,11 +39,11 @@ internal static class BeginCommand
         var folder = context.Variable(FirstStartFile.FolderVariable);
         if (facts.Waiting && !FirstStartFile.TryConsume(path, folder, network.GenesisHash, context.Time.GetUtcNow()))
         {
-            return context.End(ExitCode.Refused, $"{network.Name} may have begun elsewhere, because its file first-start-* is used up, is a "
-                + "copy, or is over a day old. Restore a backup, connect the node to one that has the chain, or create a new network");
+            return context.End(ExitCode.Refused, $"{network.Name} may have begun elsewhere, because its file first-start-* is used up, "
+                + "is a copy, or is over a day old. Restore a backup, connect the node to one that has the chain, or create a new network");
         }
 
-        return await Permit(context, node, $"first-start/{facts.NodeId}", cancellation);
+        return await Permit(context, node, $"first-start/{facts.Genesis}?id={facts.NodeId}", cancellation);
     }
 
     /// <summary>Repeats the permission until the sealer seals. The file is used up by now, so a failed request must not end this.</summary>
@@ -55,7 +55,7 @@ internal static class BeginCommand
             var isLast = context.Time.GetElapsedTime(start) >= Timeout;
             try
             {
-                if ((await node.Post(route, ReadOnlyMemory<byte>.Empty, ApiJson.Default.FirstStartFacts, cancellation)).Begun)
+                if ((await node.Post(route, ReadOnlyMemory<byte>.Empty, ApiJson.Default.ResumedFacts, cancellation)).Resumed)
                     return context.End(ExitCode.Done, "the sealer has begun its chain");
                 if (isLast) return context.End(ExitCode.NotFinal, "the sealer has the permission, but does not seal yet: see bloom status");
             }

@@ -8,6 +8,7 @@ using BloomCoin.Cli.Commands.Queries;
 using BloomCoin.Cli.Terminal;
 using BloomCoin.Client.Facts;
 using BloomCoin.Keys;
+using static System.FormattableString;
 
 namespace BloomCoin.Cli.Commands.Network;
 
@@ -143,7 +144,7 @@ internal static class NewNetwork
         }
     }
 
-    public static string KeyPath(string folder, int number) => Path.Combine(folder, FormattableString.Invariant($"sealer-{number}.key"));
+    public static string KeyPath(string folder, int number) => Path.Combine(folder, Invariant($"sealer-{number}.key"));
 
     private static string Explain(
         string folder, NewSealers chosen, int created, IReadOnlyList<string> seeds, bool hasTreasury, bool isInClone)
@@ -206,6 +207,6 @@ internal static class NewNetwork
         : Array.Exists(ExampleNames, name => $".{seed[..seed.LastIndexOf(':')]}".EndsWith(name, StringComparison.OrdinalIgnoreCase));
 
     private static string DescribePower(int sealers, int quorum) => sealers == 1 ? "Whoever has the key controls the network."
-        : FormattableString.Invariant($"Whoever has {quorum} of the {sealers} keys controls the network")
-            + (quorum == sealers ? "." : FormattableString.Invariant($", and {(2 * quorum) - sealers} can be enough to undo a final payment."));
+        : Invariant($"Whoever has {quorum} of the {sealers} keys controls the network")
+            + (quorum == sealers ? "." : Invariant($", and {(2 * quorum) - sealers} can be enough to undo a final payment."));
 }

@@ -41,6 +41,7 @@ public static class Quorums
         var (quorum, smallest) = (DefaultFor(sealers), NetworkDefinition.SmallestQuorum(sealers));
         return quorum == smallest ? null
             : Invariant($"With the default quorum, {sealers - quorum} of the {sealers} sealers may fail, and {(2 * quorum) - sealers - 1} ")
-                + Invariant($"may lie. With --quorum {smallest}, {sealers - smallest} could fail, but {(2 * smallest) - sealers - 1} could lie.");
+                + Invariant($"may lie. With --quorum {smallest}, {sealers - smallest} could fail, ")
+                + Invariant($"but {(2 * smallest) - sealers - 1} could lie.");
     }
 }

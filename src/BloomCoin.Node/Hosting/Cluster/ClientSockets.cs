@@ -17,7 +17,12 @@ internal static class ClientSockets
     public static void AddTo(IServiceCollection services)
     {
         var own = services.Last(service => service.IsKeyedService && service.ServiceType == typeof(IConnectionListenerFactory));
-        var options = new SocketTransportOptions { MaxReadBufferSize = Buffer, MaxWriteBufferSize = Buffer, CreateBoundListenSocket = Bind };
+        var options = new SocketTransportOptions
+        {
+            MaxReadBufferSize = Buffer,
+            MaxWriteBufferSize = Buffer,
+            CreateBoundListenSocket = Bind,
+        };
         services.Remove(own);
         services.AddKeyedSingleton<IConnectionListenerFactory>(own.ServiceKey, (provider, _) =>
             new SocketTransportFactory(Options.Create(options), provider.GetRequiredService<ILoggerFactory>()));
