@@ -117,10 +117,10 @@ internal sealed record PaySession(CommandContext Context, NodeApi Node, PrivateK
     /// <param name="repeat">What completes an undecided order.</param>
     public int Refuse(PaymentException failure, string id, WalletOrder order, string repeat)
     {
-        if (failure.Failure is not (PaymentFailure.OtherOrder or PaymentFailure.Cancelled))
+        if (failure is not { Failure: PaymentFailure.OtherOrder or PaymentFailure.Cancelled, Order: { } status })
             return Context.End(CodeOf(failure), Explain(failure, id, order, repeat));
-        if (!order.PaysAll) Differences.Print(Context, order.Payees, failure.Order);
-        return Context.End(ExitCode.Refused, $"{failure.Message}; {Advise(failure.Order!, id, order)}");
+        if (!order.PaysAll) Differences.Print(Context, order.Payees, status);
+        return Context.End(ExitCode.Refused, $"{failure.Message}; {Advise(status, id, order)}");
     }
 
     private string Explain(PaymentException failure, string id, WalletOrder order, string repeat) => failure switch
