@@ -259,6 +259,9 @@ public sealed class PayeesTests : IDisposable
         Assert.Equal((2, 0), (await Pay("--yes"), Payments));
         Assert.Equal(Sent, await PayUnnamed());
         Assert.Equal($"0 2 {Convert.ToHexStringLower(Assert.Single(_node.Submitted).Bytes.Span)}", lines[3]);
+
+        await File.WriteAllTextAsync(Table, $"{TestBlocks.Bob},7\n");   // the journal refuses another table, without a node's status
+        Assert.Equal((1, 1), (await PayUnnamed(), Payments));
     }
 
     [Fact]

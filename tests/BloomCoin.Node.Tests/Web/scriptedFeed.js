@@ -5,7 +5,7 @@
   const NoChain = "the chain grain does not answer";
 
   const feed = {
-    /** @type {"starting" | "healthy" | "slow" | "failover" | "healed" | "stalled" | "unreachable"} */
+    /** @type {"starting" | "healthy" | "slow" | "busy" | "failover" | "healed" | "stalled" | "unreachable"} */
     scene: "starting",
     hasLoss: false,
     blocksPerSecond: 5,
