@@ -23,12 +23,12 @@ export class Chart {
     return !first || last.height - first.height <= Math.max(ShortestSpan, last.at - first.at) / 2000;
   }
 
-  // Replaces everything with the samples of GET /api/v1/coherence that have no gap after them.
-  start(critical, samples) {
+  // Replaces the samples from before a request of GET /api/v1/coherence by those of its answer that have no gap after them.
+  start(critical, samples, askedAt) {
     this.#critical = critical;
     const first = samples.findLastIndex((sample, i) => i === 0 || 1000 * (samples[i - 1].age - sample.age) > Gap);
-    this.#samples = samples.slice(first)
-      .map(sample => ({ at: Date.now() - 1000 * sample.age, r: sample.coherence, height: sample.height }));
+    const past = samples.slice(first).map(sample => ({ at: Date.now() - 1000 * sample.age, r: sample.coherence, height: sample.height }));
+    this.#samples = [...past, ...this.#samples.filter(sample => sample.at >= Math.max(askedAt, past.at(-1)?.at ?? 0))];
     this.#draw();
   }
 

@@ -45,8 +45,9 @@ export function show() {
 
 // Fills the chart with what the node remembers.
 async function showCoherence() {
+  const askedAt = Date.now();
   const { critical, samples } = await get("coherence");
-  chart.start(critical, samples);
+  chart.start(critical, samples, askedAt);
   showWhetherMining();
 }
 
