@@ -36,7 +36,7 @@ public sealed class ClientPortTests
             Message(Response, Application, 5), [1, 0, 0, 0, 255, 255, 255, 255],
             [.. BitConverter.GetBytes(ClientPort.MaxHeader + 1), 0, 0, 0, 0],
             Message(Request, GrainId.Create("sys.client", "another"), 5), Message(Request | HasNewPlaces, Application, 5),
-            Message(Request, Application, 5, Manifest, Other), Message(Request, Application, 5, Manifest),
+            Message(Request, Application, 5, Manifest),
             Message(Request, Application, 5, GrainId.Create("sys.svc.any", "any"), Own), Message(Request, Application, 5, Application),
             [.. Message(Request, Application, 5, id: 1), .. Message(Request, Application, 5, id: 1)],
             Message(Request, Application, 5, GrainId.Create("peer", new string('k', ClientPort.MaxName + 1))),
@@ -51,6 +51,16 @@ public sealed class ClientPortTests
             await Receive(honest, random);
             await Assert.ThrowsAsync<InvalidDataException>(() => Receive([.. honest, forged[seed % forged.Length]], random));
         }
+    }
+
+    [Fact]
+    public async Task A_client_may_ask_for_the_grain_types_of_a_gateway_that_it_cannot_reach_but_not_of_ever_new_ones()
+    {
+        await Receive([Preamble(Application), Message(Request, Application, 5, Manifest, Other)], new Random(1));
+
+        var names = new NamedGrains(new FakeTimeProvider());
+        Assert.All(Enumerable.Range(1, NamedGrains.MaxSilos), port => Assert.True(names.TryAddSilo(Encode(new(IPAddress.Loopback, port)))));
+        Assert.Equal((true, false), (names.TryAddSilo(Encode(new(IPAddress.Loopback, 1))), names.TryAddSilo(Encode(Other))));
     }
 
     [Fact]

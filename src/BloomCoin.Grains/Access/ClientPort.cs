@@ -9,7 +9,7 @@ using Orleans.Serialization.Codecs;
 
 namespace BloomCoin.Grains.Access;
 
-/// <summary>Lets a client call only in its own name, and only grains or this silo's list of grain types.</summary>
+/// <summary>Lets a client call only in its own name, and only grains or a silo's list of grain types.</summary>
 /// <remarks>
 /// Orleans believes the header of a message before any call filter runs: it dials the silo that the header names and remembers that silo
 /// for good, and it queues messages for other clients. Nor does it tell a filter through which port a message came. So this class reads
@@ -178,10 +178,11 @@ public sealed class ClientPort : PipeReader, IDuplexPipe
         Require(header.ReadVarUInt32() == 0, "has named a silo as its own");
         var silo = header.ReadBytes(header.ReadVarUInt32() is var length and <= MaxName ? length : throw Refusal("has sent a long name"));
 
-        // Orleans ignores the silo of a call to a grain.
+        // Orleans ignores the silo of a call to a grain. A client asks through this silo when it cannot reach another of its gateways.
         Require(
-            !target.IsSystemTarget() || (target.Type == Manifest && IsThisSilo(silo)),
-            "has called a service of a silo, or reaches this silo at another address than the silo's own");
+            !target.IsSystemTarget()
+                || (target.Type == Manifest && silo.Length > 0 && (IsThisSilo(silo) || _names.TryAddSilo(silo))),
+            "has called a service of a silo, or clients have named too many other silos");
 
         var name = default(HashCode);
         name.AddBytes(silo);
@@ -197,7 +198,6 @@ public sealed class ClientPort : PipeReader, IDuplexPipe
     /// <param name="encoded">A hash, an IP address, a port and a generation.</param>
     private bool IsThisSilo(byte[] encoded)
     {
-        if (encoded.Length == 0) return false;
         var silo = Reader.Create(encoded, session: null!);
         silo.ReadInt32();
         var (address, port, generation) = (IPAddressCodec.ReadRaw(ref silo), silo.ReadVarUInt32(), silo.ReadInt32());
