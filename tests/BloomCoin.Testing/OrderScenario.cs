@@ -11,8 +11,8 @@ public sealed class OrderScenario
 {
     private const string Json = "application/json", Problem = "application/problem+json";
 
-    /// <summary>The amounts of the key's two coins. The smaller one is the oldest.</summary>
-    private const ulong Largest = 100_000_000_000, Oldest = 50_000_000_000;
+    /// <summary>The amounts of the key's two coins.</summary>
+    private const ulong Largest = 100_000_000_000, Smallest = 50_000_000_000;
 
     /// <summary>The whole file.</summary>
     public static readonly JsonElement Vectors =
@@ -31,7 +31,6 @@ public sealed class OrderScenario
     private readonly Hash256 _payer;
     private readonly TransactionOutput _payment;
     private readonly UInt128 _digest;
-    private readonly bool _hasRule;
     private bool _maySign;
     private Hash256? _final;
 
@@ -47,7 +46,7 @@ public sealed class OrderScenario
     {
         var scenario = All[name];
         (Result, _payer, _payment) = (scenario.GetProperty("result").GetString()!, payer, new(amount, payee));
-        (Cancels, _hasRule) = (scenario.TryGetProperty("cancels", out _), !scenario.TryGetProperty("rule", out _));
+        Cancels = scenario.TryGetProperty("cancels", out _);
         _steps = new(scenario.GetProperty("steps").EnumerateArray().Select(step => step.GetString()!));
         _digest = (Hash($"{payee} {amount} {reference}\n") >> 16 << 16) | 1;
     }
@@ -125,7 +124,8 @@ public sealed class OrderScenario
     private OrderAnswer LookUp(string? name, bool withFunds)
     {
         var now = _steps.Peek();
-        var step = name is null ? "accept" : TakeStep(ends: !EndsWithSubmission(now) && (withFunds || now is not ("poor" or "coin_busy")));
+        var isAboutFunds = now is "poor" or "no_rule" or "names_coin";
+        var step = name is null ? "accept" : TakeStep(ends: !EndsWithSubmission(now) && (withFunds || !isAboutFunds));
         if (name is not null) _maySign = withFunds && EndsWithSubmission(step);
         if (step == "down") return Down();
         if (step == "old_node" && !withFunds) return Fail(404, new { status = 404, detail = "there is no such route" });
@@ -134,10 +134,10 @@ public sealed class OrderScenario
         if (step != "old_node") answer["claims"] = FindClaims(step, name!);
         if (!withFunds) return Ok(answer);
         (answer["height"], answer["immature"], answer["waiting"], answer["fee_rate"]) = (7, 0, 0, 1);
-        answer["available"] = step == "poor" ? 0 : Largest + Oldest;
-        answer["outputs"] = (object[])(step == "poor" ? [] : [Listed(Largest), Listed(Oldest)]);
-        if (!_hasRule && step is "poor" or "coin_busy") answer["must_wait"] = true;
-        else if (!_hasRule) answer["must_spend"] = Listed(Oldest);
+        answer["available"] = step == "poor" ? 0 : Largest + Smallest;
+        answer["outputs"] = (object[])(step == "poor" ? [] : [Listed(Largest), Listed(Smallest)]);
+        if (step == "no_rule") answer["must_wait"] = true;
+        if (step == "names_coin") answer["must_spend"] = Listed(Smallest);
         return Ok(answer);
     }
 
@@ -148,7 +148,7 @@ public sealed class OrderScenario
         var mark = new Mark(parsed, step.Split('_')[0] switch { "other" => _digest ^ (1 << 16), "cancel" => 0, _ => _digest });
         var paid = mark.Digest == 0 ? new(1, _payer) : mark.Digest == _digest ? _payment : new(_payment.Amount + 1, _payment.Address);
         var claimant = _submitted.FindLast(own => Mark.Of(own) == mark)
-            ?? Transaction.Create([new(Coin(Oldest), default)], [mark.ToOutput(), paid]);
+            ?? Transaction.Create([new(Coin(Smallest), default)], [mark.ToOutput(), paid]);
         _known[claimant.Id] = claimant;
         if (state == "final") (_final, _finalName) = (claimant.Id, name);
         var block = state == "pending" ? null : Block(isFinal: state == "final");
@@ -173,7 +173,6 @@ public sealed class OrderScenario
             if (!_maySign) _faults.Add($"{signed.Id} was signed although the last look-up did not allow that");
             if (Mark.Of(signed)?.Digest != (Cancels ? 0 : _digest)) _faults.Add($"{signed.Id} lacks the right digest");
             if (Mark.Of(signed)?.Name != Mark.Of(_submitted[0])?.Name) _faults.Add($"{signed.Id} has another name");
-            if (!_hasRule && signed.Inputs.All(input => input.Spends != Coin(Oldest))) _faults.Add($"{signed.Id} lacks the oldest coin");
         }
 
         return TakeStep(ends: EndsWithSubmission(_steps.Peek())) switch

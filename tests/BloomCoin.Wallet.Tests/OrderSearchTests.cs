@@ -13,17 +13,17 @@ public sealed class OrderSearchTests
 {
     private const int Seeds = 60, Ids = 3, Cancel = -1, Ask = -2;
 
-    [Theory, InlineData(0), InlineData(12), InlineData(int.MaxValue)]   // the rule from the start, from midway, and never
+    [Theory, InlineData(0), InlineData(12)]   // the rule from the start, and from midway
     public void No_id_is_paid_twice_or_from_two_versions_no_affordable_order_is_refused_and_every_order_ends(int ruleFrom) =>
         Searches.Search((random, time) => Play(new World(random, time, ruleFrom), random, time), Seeds);
 
-    [Theory, InlineData(0, false, true), InlineData(12, true, false), InlineData(int.MaxValue, true, false)]
-    public void The_search_fails_without_the_rule_or_the_oldest_coin(int ruleFrom, bool obeysRule, bool namesOldest)
+    [Theory, InlineData(0, false, true), InlineData(int.MaxValue, true, false)]
+    public void The_search_fails_without_the_rule_or_without_the_warning_that_it_is_missing(int ruleFrom, bool obeysRule, bool warns)
     {
         var failures = Enumerable.Range(0, Seeds).Select(seed => Record.Exception(() =>
         {
             var (random, time) = (new Random(seed), new SimulatedTime());
-            Play(new World(random, time, ruleFrom) { ObeysRule = obeysRule, NamesOldest = namesOldest }, random, time);
+            Play(new World(random, time, ruleFrom) { ObeysRule = obeysRule, Warns = warns }, random, time);
         }));
         Assert.Contains(failures, failure => failure?.Message.Contains("paid twice", StringComparison.Ordinal) == true);
     }
@@ -90,7 +90,7 @@ public sealed class OrderSearchTests
             while (true)
             {
                 using var wallet = new BloomWallet(world, world.Key) { Time = time, Random = random };
-                var restores = world.Restores;
+                var (restores, begun) = (world.Restores, time.GetTimestamp());
                 try
                 {
                     if (version >= 0)
@@ -106,6 +106,10 @@ public sealed class OrderSearchTests
                     Assert.True(version == Ask || status.State is not (OrderState.Open or OrderState.Unknown));
                     checks.Add((restores, () => Check(id, status)));
                     return;
+                }
+                catch (PaymentException early) when (early.Message == Paying.Marks.LacksRule && world.HasLackedRule(since: begun))
+                {
+                    await Task.Delay(TimeSpan.FromSeconds(2), time);
                 }
                 catch (PaymentException failure)
                 {
@@ -151,6 +155,7 @@ public sealed class OrderSearchTests
         private readonly List<Transaction> _signed = [];
 
         private Tip _tip, _final;
+        private long _lackedRule = -1;
 
         public World(Random random, SimulatedTime time, int ruleFrom)
         {
@@ -169,7 +174,7 @@ public sealed class OrderSearchTests
 
         public bool ObeysRule { get; init; } = true;
 
-        public bool NamesOldest { get; init; } = true;
+        public bool Warns { get; init; } = true;
 
         /// <summary>The ids that a program has tried to cancel.</summary>
         public HashSet<int> Cancelled { get; } = [];
@@ -179,6 +184,8 @@ public sealed class OrderSearchTests
         public IEnumerable<Transaction> Final => _final.Branch.SelectMany(block => block.Transactions);
 
         private bool IsCalm => _time.GetElapsedTime(0).TotalSeconds > 40;
+
+        public bool HasLackedRule(long since) => _lackedRule >= since;
 
         public override Task<NodeAnswer<AvailableFacts>> GetFunds(
             Hash256 payer, UInt128[] names, CancellationToken cancellation) => Call(view =>
@@ -193,14 +200,12 @@ public sealed class OrderSearchTests
                 .ToList();
             var free = owned.Where(coin => coins.Find(coin.Place).Status == CoinStatus.Unspent).Select(coin => coin.Facts)
                 .OrderByDescending(coin => coin.Amount).ToList();
-            var final = view.Tip.Branch.ElementAt(view.FinalHeight).Coins;
-            var oldest = owned.Find(coin => final.Find(coin.Place).Status == CoinStatus.Unspent).Facts;
-            var hasRule = view.FinalHeight + 1 >= _ruleFrom || !NamesOldest;
+            var hasRule = view.FinalHeight + 1 >= _ruleFrom || !Warns;
+            if (!hasRule) _lackedRule = _time.GetTimestamp();
             return new NodeAnswer<AvailableFacts>(new($"{payer}", view.Tip.Height, (ulong)free.Sum(coin => (long)coin.Amount), 0, 0, free)
             {
                 Claims = ClaimsOf(view, payer, names),
-                MustSpend = hasRule || !free.Contains(oldest) ? null : oldest,
-                MustWait = hasRule || free.Contains(oldest) ? null : true,
+                MustWait = hasRule ? null : true,
             });
         });
 
@@ -282,7 +287,6 @@ public sealed class OrderSearchTests
         {
             if (Happens(15) && _tip != _final) _tip = _tip.Parent!;
 
-            // Without the rule, a restore can revive an older coin, so that two payments for one id no longer conflict.
             if (Happens(3) && _final.Height > _ruleFrom)
                 (_tip, _final, Restores) = (_final.Parent!, _final.Parent!, Restores + 1);
 

@@ -34,8 +34,8 @@ internal sealed class Funds(AvailableFacts available, Keyring key, WalletOrder o
     /// <summary>A fixed fee would be due for each of the many small joins.</summary>
     private bool JoinsInParallel => blockTime <= QuickBlocks && _fee.For(0) == 0;
 
-    /// <summary>The coins that the next payment must spend, such as the oldest one while the network lacks the rule of claims.</summary>
-    public IReadOnlyList<SpendableCoin> Required { get; set; } = available.MustSpend is { } coin ? [Convert(coin)] : [];
+    /// <summary>The coins that the next payment must spend.</summary>
+    public IReadOnlyList<SpendableCoin> Required { get; set; } = [];
 
     /// <summary>The least number of coins in the change of the next payment.</summary>
     public int KeptCoins { get; init; }
@@ -158,7 +158,8 @@ internal sealed class Funds(AvailableFacts available, Keyring key, WalletOrder o
 
     public PayoutEstimate Estimate(IReadOnlyList<OrderPart> parts)
     {
-        var fault = Check(parts, order) ?? key.FindFault(available.Signers);
+        var fault = Check(parts, order)
+            ?? (available is { MustSpend: null, MustWait: not true } ? null : Marks.LacksRule) ?? key.FindFault(available.Signers);
         var refusal = fault is null ? null : new FundsRefusal(fault, IsTemporary: false);
         var steps = refusal is null ? Plan(parts, out refusal) : [];
         List<Payee> payees = [.. parts.SelectMany(part => part.Payees)];
@@ -219,7 +220,7 @@ internal sealed class Funds(AvailableFacts available, Keyring key, WalletOrder o
         if (reason.Fault == PaymentFault.TooManyInputs)
         {
             if (JoinsInParallel && MayNeedUnlisted(purse) && SmallJoins(purse) is [_, ..] joins) return joins;
-            if (Payment.TryJoin(purse, JoinOrder() with { Spends = available.MustSpend is null ? required : [] }, out var join))
+            if (Payment.TryJoin(purse, JoinOrder() with { Spends = required }, out var join))
                 return [new(join, Part: null)];
         }
 

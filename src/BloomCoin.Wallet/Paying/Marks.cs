@@ -16,6 +16,9 @@ internal static partial class Marks
     /// <summary>The start of the ids that records of succession have. No new order may use one.</summary>
     public const string ReservedPrefix = "bloom:";
 
+    public const string LacksRule = "this network does not remember ids, so an order could be paid twice: its sealers run bloom network "
+        + "propose --signers, or bloom network change --signers where there are no votes (mainnet cannot adopt the rule)";
+
     /// <summary>The digest of a cancellation.</summary>
     public static readonly UInt128 Cancelled = UInt128.Zero;
 

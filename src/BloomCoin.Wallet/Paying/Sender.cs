@@ -93,7 +93,7 @@ internal sealed class Sender(Payer payer, WalletOrder order, Rounds rounds, Canc
             {
                 Required = [.. inputs.Select((input, at) => new SpendableCoin(input.Spends, at == 0 ? sum : 0))],
             };
-            return Task.FromResult<Choice>(list.Claims[name] is { Block: null } && payer.Key.FindFault(list.Facts.Signers) is null
+            return Task.FromResult<Choice>(list.HasRule && list.Claims[name] is { Block: null } && payer.Key.FindFault(list.Facts.Signers) is null
                 && funds.Next(part, hasPendingJoins: false, out _) is [{ Part: not null } step]
                 ? Versioned([step], funds)
                 : new Choice.Claimed(pending));
@@ -115,11 +115,12 @@ internal sealed class Sender(Payer payer, WalletOrder order, Rounds rounds, Canc
         var name = parts[0].Mark.Name;
         if (list.Claims[name] is { } claim) return new Choice.Claimed(claim);
         if (list.IsBehind && _sent.Count > 0 && !rounds.AsksAll) return new Choice.Wait(NodeIsBehind);
+        if (!list.HasRule) return new Choice.Lack(Marks.LacksRule, list);
         if (list.Facts.PendingSigners is not null) return new Choice.Wait(Keyring.SignersChange);
         if (payer.Key.FindFault(list.Facts.Signers) is { } fault) return new Choice.Lack(fault, list);
-        var link = follows is { } txid && list.HasRule ? list.FindChange(txid, IsTaken) : null;
+        var link = follows is { } txid ? list.FindChange(txid, IsTaken) : null;
         if (follows is not null && link is null) return new Choice.Wait("a part of the order needs the one before it to be final");
-        if (list.HasRule && link is null && !order.PaysAll && parts is [{ Payees.Count: <= FewPayees }]
+        if (link is null && !order.PaysAll && parts is [{ Payees.Count: <= FewPayees }]
             && TryFewCoins(list, parts, IsTaken) is { } few)
             return few;
 
@@ -138,8 +139,6 @@ internal sealed class Sender(Payer payer, WalletOrder order, Rounds rounds, Canc
 
         if (refusal is { IsTemporary: false }) return new Choice.Lack(refusal.Reason, list);
         if (refusal is not null) return new Choice.Wait(isJoining ? JoinsPending : "too many unconfirmed payments in a row");
-        if (list.Facts.MustWait == true || funds.Required.Any(coin => IsTaken(coin.Output)))
-            return new Choice.Wait("until the network adopts claims, a key pays one order for each final block");
 
         if (_coinsToJoin == 0) _coinsToJoin = plan.Sum(step => step.Part is null ? step.Payment.Transaction.Inputs.Count : 0);
         return Versioned(steps, funds);

@@ -63,8 +63,7 @@ internal sealed class DraftWriter(Payer payer, string id, Rounds rounds, Cancell
         var available =
             (await rounds.AskEach(() => payer.Node.GetFunds(_address, [parts[0].Mark.Name], cancellation), _ => false))[^1].Value;
         if (available is { MustSpend: not null } or { MustWait: true })
-            throw new PaymentException(
-                "a draft needs a network that accepts each id once: its sealers run bloom network propose --signers");
+            throw new PaymentException(Marks.LacksRule);
 
         var (cancels, (name, genesis)) = (parts[0].Mark.Digest == Marks.Cancelled, payer.Network!);
         DraftPayee[] payees = cancels || order.NewSigners is not null ? []

@@ -4,6 +4,7 @@ using BloomCoin.Cli.Tests.Fakes;
 using BloomCoin.Client;
 using BloomCoin.Client.Connection;
 using BloomCoin.Keys;
+using BloomCoin.Wallet.Tests;
 
 namespace BloomCoin.Cli.Tests.Paying;
 

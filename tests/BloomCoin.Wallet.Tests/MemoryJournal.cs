@@ -1,7 +1,7 @@
-namespace BloomCoin.Wallet;
+namespace BloomCoin.Wallet.Tests;
 
 /// <summary>A journal that ends with the process.</summary>
-public sealed class MemoryJournal : IPaymentJournal
+internal sealed class MemoryJournal : IPaymentJournal
 {
     private readonly Dictionary<string, IReadOnlyList<string>> _entries = [];
 
