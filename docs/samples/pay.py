@@ -61,8 +61,7 @@ def name_of(id):
     return hashlib.sha256(f"bloom order 0 {id}".encode()).hexdigest()[:32]
 
 def sign(funds, mark, payee, units):   # returns the bytes, or None if the coins do not suffice
-    named = [funds["must_spend"]] if funds.get("must_spend") else []   # on a network that accepts an id twice
-    offered, coins, total, fee = named + [coin for coin in funds["outputs"] if not named or coin["output"] != named[0]["output"]], [], 0, 0
+    offered, coins, total, fee = funds["outputs"], [], 0, 0
     while total < units + fee:
         if len(coins) == len(offered): return None
         coins.append(offered[len(coins)])
@@ -99,12 +98,15 @@ def settle(id, digest, payee, units):   # returns the final claim of the id, who
         if not answer["may_pay"]: stop("the token has no right to pay")
         if answer.get("pending_signers"): continue
         signers = answer.get("signers") or {"threshold": 1, "keys": [me]}
-        fault = (f"this key does not sign for {me}: use one that bloom balance lists as a signer" if public not in signers["keys"]
+        forgets = answer.get("must_wait") or answer.get("must_spend")   # a node of version 0.15 or earlier can send the second one instead
+        fault = ("this network does not remember ids: its sealers run bloom network propose --signers, "
+                 "or bloom network change FILE --signers if it has no votes" if forgets
+                 else f"this key does not sign for {me}: use one that bloom balance lists as a signer" if public not in signers["keys"]
                  else f"{me} needs several signatures: use bloom pay or bloom cancel with --draft" if signers["threshold"] > 1 else None)
         hex = None if fault else sign(answer, name + digest, payee, units)
         denials = 0 if hex or answer["waiting"] and not fault else denials + (not answer["behind"])   # a node may be behind unawares
         if denials == 4: stop(fault or "not enough coins can be spent now")
-        if not hex or answer.get("must_wait") or not submits: continue
+        if not hex or not submits: continue
         answer = ask("/transactions", {"hex": hex})
         is_sent = is_sent or not (is_malformed(answer) or is_final(answer.get("rival")))
         if is_malformed(answer) or answer["status"] in (401, 403): stop(answer["detail"])

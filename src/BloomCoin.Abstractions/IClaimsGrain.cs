@@ -41,11 +41,11 @@ public sealed record FoundClaim([property: Id(0)] UInt128 Name, [property: Id(1)
 [GenerateSerializer, Immutable, Alias("claims.funds.v1")]
 public sealed record OrderFunds([property: Id(0)] AvailableFunds Funds, [property: Id(1)] FoundClaim[] Claims)
 {
-    /// <summary>The output that a marked transaction must spend, because the network's blocks may repeat a claim; otherwise null.</summary>
+    /// <summary>Set only by a silo of version 0.15 or earlier, where it means the same as <see cref="MustWait"/>.</summary>
     [Id(2)]
     public AvailableOutput? MustSpend { get; init; }
 
-    /// <summary>Whether the payer must not sign now, because it needs such an output and has none that is free.</summary>
+    /// <summary>Whether the payer must not sign an order, because blocks of this network may still repeat a claim.</summary>
     [Id(3)]
     public bool MustWait { get; init; }
 }

@@ -65,11 +65,11 @@ public sealed record AvailableFacts(
     [JsonPropertyName("claims")]
     public IReadOnlyList<ClaimFacts>? Claims { get; init; }
 
-    /// <summary>The output that a marked transaction must spend, because the network's blocks may repeat a claim; otherwise null.</summary>
+    /// <summary>Sent only by a node of version 0.15 or earlier, where it means the same as <c>must_wait</c>.</summary>
     [JsonPropertyName("must_spend")]
     public AvailableOutputFacts? MustSpend { get; init; }
 
-    /// <summary>True if the payer must not sign now, because it needs such an output and has none that is free; otherwise null.</summary>
+    /// <summary>True if the payer must not sign an order, because blocks of this network may still repeat a claim; otherwise null.</summary>
     [JsonPropertyName("must_wait")]
     public bool? MustWait { get; init; }
 

@@ -22,11 +22,6 @@ public sealed class ReleasedLinksTests
         { "deploy/kubernetes/README.md", "back-up-restore-and-compact" },
         { "deploy/kubernetes/README.md", "let-customers-in" },
         { "docs/limits.md", "the-store" },
-        { "docs/operations.md", "backup-and-restore" },
-        { "docs/operations.md", "compact-a-database" },
-        { "docs/operations.md", "conditions" },
-        { "docs/operations.md", "install" },
-        { "docs/operations.md", "run-a-silo-as-a-service" },
         { "docs/postgresql.md", "back-up-and-restore" },
     };
 

@@ -33,8 +33,7 @@ internal static class BalanceConversion
         public static AvailableFacts Of(string address, OrderFunds order) => AvailableFacts.Of(address, order.Funds) with
         {
             Claims = [.. order.Claims.Select(claim => ClaimFacts.Of(claim))],
-            MustSpend = order.MustSpend is { } coin ? new AvailableOutputFacts(coin.Output.ToString(), coin.Amount, coin.IsPending) : null,
-            MustWait = order.MustWait ? true : null,
+            MustWait = order.MustWait || order.MustSpend is not null ? true : null,
         };
     }
 

@@ -38,25 +38,14 @@ internal sealed class ClaimsGrain(IChainStore chain, ICoinStore coins, IVoteStor
         return [.. found.Concat(pending).DistinctBy(claim => claim.Name)];
     }
 
-    /// <remarks>The claims come last. So they include those of the final block from which the oldest output was chosen.</remarks>
+    /// <remarks>The claims come last, so that they are not older than the funds.</remarks>
     public async Task<OrderFunds> GetOrderFunds(Hash256 payer, UInt128[] names)
     {
         var funds = await Ledger.GetAvailable(payer);
         var final = parameters.Definition?.HasClaims == true ? 0 : await FindFinal();
 
         // Every block that can still be added lies above the final one.
-        if (parameters.Rules.HasClaims(final + 1)) return new OrderFunds(funds, await FindClaims(payer, names));
-        var oldest = await FindOldest(payer, final);
-        return new OrderFunds(funds, await FindClaims(payer, names)) { MustSpend = oldest, MustWait = oldest is null };
-    }
-
-    /// <summary>Returns the oldest output of a payer at a final height; null if it has none, or if it cannot spend that now.</summary>
-    private async Task<AvailableOutput?> FindOldest(Hash256 payer, int final)
-    {
-        using var end = new CancellationTokenSource(QueryTimeout, time);
-        if (await coins.FindOldest(payer, final, end.Token) is not { } oldest) return null;
-        var isSpent = (await GrainFactory.GetGrain<IMempoolGrain>(0).FindSpent([oldest.Output]))[0];
-        return isSpent ? null : new AvailableOutput(oldest.Output, oldest.Amount, IsPending: false);
+        return new OrderFunds(funds, await FindClaims(payer, names)) { MustWait = !parameters.Rules.HasClaims(final + 1) };
     }
 
     /// <summary>Returns the height of a final block, usually the last one. On mainnet, payers count every block as final.</summary>

@@ -55,13 +55,6 @@ internal abstract partial class ChainStore
         return [];
     }
 
-    public Task<Unspent?> FindOldest(Hash256 address, int final, CancellationToken cancellation = default) =>
-        Read(
-            db => db.First(
-                Ledger.SelectOldest, UnspentOf,
-                ("@address", address.ToArray()), ("@final", final), ("@ripening", Constants.CoinbaseMaturity - 1)),
-            cancellation);
-
     /// <summary>Returns the first place of each claim; null if the table does not reach the tip.</summary>
     protected abstract Task<IReadOnlyList<TransactionPlace?>?> FindClaims(StoreSession db, IReadOnlyList<PayerClaim> claims);
 

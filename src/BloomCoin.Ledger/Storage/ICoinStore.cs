@@ -43,12 +43,6 @@ public interface ICoinStore
         IReadOnlyCollection<Hash256> addresses, int height, Hash256 block, CancellationToken cancellation = default);
 
     /// <summary>
-    /// Returns the oldest output that an address could spend after a final height (spec/chain 4.5). Reads all its unspent outputs.
-    /// Null if it had none, or if it may have spent any since.
-    /// </summary>
-    Task<Unspent?> FindOldest(Hash256 address, int final, CancellationToken cancellation = default);
-
-    /// <summary>
     /// Returns the balance of an address. Reads its last row in the history, however many outputs it has; only while <see cref="ExtendHistory"/> has
     /// work to do, it may have to read all of them.
     /// </summary>

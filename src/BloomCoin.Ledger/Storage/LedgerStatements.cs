@@ -15,17 +15,6 @@ internal sealed class LedgerStatements(string isOwned = "address = @address", st
         FROM coin WHERE {isOwned} AND spent_height IS NULL
         """;
 
-    /// <summary>For <see cref="ICoinStore.FindOldest"/>. Only a complete history shows that the address has not paid.</summary>
-    /// <remarks>Without MATERIALIZED, PostgreSQL would avoid the sort by reading all transactions in the order of their heights.</remarks>
-    public string SelectOldest { get; } = $"""
-        {preface}WITH owned AS MATERIALIZED (
-            SELECT txid, position, amount, height, is_coinbase, height + CASE WHEN is_coinbase THEN @ripening ELSE 0 END AS ripe
-            FROM coin WHERE {isOwned} AND spent_height IS NULL AND amount > 0)
-        SELECT * FROM owned WHERE ripe <= @final AND (SELECT indexed = hash FROM tip)
-            AND NOT EXISTS (SELECT 1 FROM history WHERE {isOwned} AND height > @final AND sent > 0)
-        ORDER BY ripe, txid, position LIMIT 1
-        """;
-
     /// <summary>The header, body and height of the block with a transaction, and its position there if the history has it.</summary>
     public required string SelectHolder { get; init => field = WithPreface(value); }
 

@@ -14,7 +14,8 @@ import { findInherited, recordName } from "./predecessors.js";
  * @property {number} waiting
  * @property {number} fee_rate
  * @property {{ output: string }[]} outputs
- * @property {boolean} [must_wait]
+ * @property {boolean} [must_wait] The network does not remember ids.
+ * @property {object} [must_spend] The same, from a node of version 0.15 or earlier.
  * @property {import("./signers.js").Signers} [signers]
  * @property {boolean} isBehind
  * @property {boolean} mayPay

@@ -13,6 +13,9 @@ const MaxListed = 999;
 // The fee rate of a network that names none, in units a byte.
 const DefaultRate = 1;
 
+const ForgetsIds = "This network does not remember ids, so it could make a payment twice. Its sealers must run "
+  + "bloom network propose --signers, or bloom network change FILE --signers if the network has no votes.";
+
 const feeFor = (rate, inputs, outputs) => BigInt(rate) * BigInt(FixedLength + inputs * InputLength + outputs * OutputLength);
 
 const sumOf = outputs => outputs.reduce((sum, output) => sum + BigInt(output.amount), 0n);
@@ -72,15 +75,15 @@ function sweep(inputs, [{ address }, ...texts], rate, marks = []) {
 export const sweepOf = (names, { outputs, fee_rate: rate }, address) =>
   sweep(outputs.filter(({ output }) => names.includes(output)).map(coinOf), [{ address }], rate);
 
-// Returns the marked payment of an order or, if it needs more coins than fit, a transaction that joins them first. On a network that
-// accepts an id twice, the node names a coin that the payment must spend.
-function plan({ outputs: own, isAll }, { outputs, available, must_spend: named, fee_rate: rate = DefaultRate }, from, mark) {
-  const coins = usable(outputs.map(coinOf), rate), required = named ? [coinOf(named)] : [];
-  const marks = [{ address: mark, amount: 0 }], paid = [...marks, ...own];
-  const all = [...required, ...coins.filter(coin => nameOf(coin) !== named?.output)];
+// Returns whether the network could pay an id twice. No order is signed then.
+export const forgetsIds = funds => Boolean(funds.must_wait || funds.must_spend);
+
+// Returns the marked payment of an order or, if it needs more coins than fit, a transaction that joins them first.
+function plan({ outputs: own, isAll }, { outputs, available, fee_rate: rate = DefaultRate }, from, mark) {
+  const coins = usable(outputs.map(coinOf), rate), marks = [{ address: mark, amount: 0 }], paid = [...marks, ...own];
   const unlisted = coins.length >= MaxListed ? BigInt(available) - sumOf(coins) : 0n;
-  const isTooMany = all.length > mostInputs(paid) || unlisted > 0;
-  const payment = !isAll ? choose(coins, paid, from, rate, required) : isTooMany ? undefined : sweep(all, own, rate, marks);
+  const isTooMany = coins.length > mostInputs(paid) || unlisted > 0;
+  const payment = !isAll ? choose(coins, paid, from, rate) : isTooMany ? undefined : sweep(coins, own, rate, marks);
   const mayJoin = !payment && isTooMany && coins.length > 1 && (isAll || sumOf(coins) + unlisted > sumOf(paid));
   // With room for several outputs.
   return { payment, join: mayJoin ? sweep(coins.slice(0, MaxListed - 4), [{ address: from }], rate) : undefined };
@@ -91,6 +94,7 @@ function plan({ outputs: own, isAll }, { outputs, available, must_spend: named, 
 export function quote(order, funds, from, mark = "") {
   const { available, immature, waiting } = funds, amount = order.isAll ? BigInt(available) + BigInt(waiting) : sumOf(order.outputs);
   if (funds.mayPay === false) return { amount, fee: 0n, fault: "Your token for this node has no right to pay." };
+  if (forgetsIds(funds)) return { amount, fee: 0n, fault: ForgetsIds };
   if (order.isAll && waiting > 0) return { amount, fee: 0n };
   if (mostInputs(order.outputs) < 2)
     return { amount, fee: 0n, fault: "These are too many for one payment. Pay in parts, or with the command bloom pay --file." };
@@ -109,13 +113,11 @@ export function quote(order, funds, from, mark = "") {
   return { amount, fee: 0n, isShort: true, fault: fault.filter(Boolean).join(" ") };
 }
 
-// Returns a marked payment with at least some fee, in place of a pending one. It spends that one's coins again, which on a network without
-// the rule of claims is what keeps both from being paid. It spends no pending coin beside them, because that could be the other's change.
-export function replacementOf({ inputs }, least, order, funds, from, mark) {
-  const { outputs, must_spend: named, fee_rate: rate } = funds;
-  const reused = inputs.filter(input => input.address === from).map(({ output, amount }) => coinOf({ output, amount }));
-  if (reused.length === 0) return undefined;
-  const required = named && !reused.some(coin => nameOf(coin) === named.output) ? [coinOf(named), ...reused] : reused;
+// Returns a marked payment with at least some fee, in place of a pending one. It spends that one's coins again, and no pending coin beside
+// them, because that could be the other's change.
+export function replacementOf({ inputs }, least, order, { outputs, fee_rate: rate }, from, mark) {
+  const required = inputs.filter(input => input.address === from).map(({ output, amount }) => coinOf({ output, amount }));
+  if (required.length === 0) return undefined;
   const paid = [{ address: mark, amount: 0 }, ...order.outputs], shortest = Number(feeFor(1, required.length, paid.length));
   return choose(outputs.filter(coin => !coin.pending).map(coinOf), paid, from, Math.max(rate, Math.ceil(least / shortest)), required);
 }

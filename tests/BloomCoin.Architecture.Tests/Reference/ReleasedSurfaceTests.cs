@@ -14,6 +14,9 @@ public sealed class ReleasedSurfaceTests
     [
         // With each of these, an only sealer could begin a second chain, on which coins were spent again.
         "bloom network first-start", "Bloom:Mining:GuardEmptyStore", "Bloom:Mining:GuardEmptyStore: default `true`",
+
+        // --signers includes this rule.
+        "bloom network propose: `--claims`", "bloom network change: `--claims`",
     ];
 
     private static readonly string[] Pages = ["bloom.md", "conditions.md", "configuration.md", "http.md", "telemetry.md"];

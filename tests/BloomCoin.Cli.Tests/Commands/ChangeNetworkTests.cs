@@ -191,7 +191,7 @@ public sealed class ChangeNetworkTests : IDisposable
     }
 
     [Theory]
-    [InlineData(2, "say what changes, with --add, --remove, --quorum, --claims, --signers, --reward or --fee-rate")]
+    [InlineData(2, "say what changes, with --add, --remove, --quorum, --signers, --reward or --fee-rate")]
     [InlineData(2, "cannot change the network: changes[0].quorum = 1; accepted: 2 to 3", "--quorum", "1")]
     [InlineData(2, "--parent 12 is not a block hash", "--parent", "12")]
     [InlineData(2, "--remove KEY3 is not a sealer", "--remove", "KEY3")]

@@ -110,7 +110,7 @@ public sealed class WalletScenarioTests
             var claims = facts.Claims ?? throw new OrleansException("this silo lacks the method");
             return new(new(facts.Height, facts.Available, 0, 0, [.. facts.Outputs.Select(Convert)]), [.. claims.Select(Convert)])
             {
-                MustSpend = facts.MustSpend is { } oldest ? Convert(oldest) : null,
+                MustSpend = facts.MustSpend is { } named ? Convert(named) : null,
                 MustWait = facts.MustWait == true,
             };
         }

@@ -16,7 +16,7 @@ public sealed class ClaimLookUpTests
         await using var cluster = await ChainCluster.StartFunded(network: ChainParameters.Sealed(Sealed with { HasClaims = true }));
         var (claims, payer) = (cluster.Grains.GetGrain<IClaimsGrain>(0), cluster.Miner.Address);
         var before = await claims.GetOrderFunds(payer, [7]);
-        Assert.True(before is { Claims: [], MustSpend: null, MustWait: false });
+        Assert.True(before is { Claims: [], MustWait: false });
 
         var payment = cluster.Miner.Claim(cluster.Branch.Coinbase(1), 7, fee: 300);
         await cluster.Submit(payment);
@@ -32,34 +32,23 @@ public sealed class ClaimLookUpTests
     }
 
     [Theory, InlineData(false), InlineData(true)]
-    public async Task Until_the_rule_holds_an_order_must_spend_the_oldest_coin_and_waits_while_that_is_taken(bool isSealed)
+    public async Task A_payer_must_wait_until_the_rule_holds_for_the_next_block(bool isSealed)
     {
-        var planned = Sealed with { Changes = [new(23, Sealed.Sealers) { AddsClaims = true }] };
+        var planned = Sealed with { Changes = [new(22, Sealed.Sealers) { AddsClaims = true }] };
         await using var cluster = await ChainCluster.StartFunded(network: isSealed ? ChainParameters.Sealed(planned) : null);
-        Assert.Equal((Coin(1), false), await Ask(cluster.Miner));
-        Assert.Equal((null, true), await Ask(new Owner("stranger")));
+        Assert.True(await MustWait());
+        await cluster.Append(cluster.Branch.Extend(1), 21);
+        Assert.Equal(!isSealed, await MustWait());
 
-        await cluster.Submit(cluster.Pay(1));
-        Assert.Equal((null, true), await Ask(cluster.Miner));
-        await cluster.Append(cluster.Branch.Mine(1, cluster.Pay(1)), 21);
-        Assert.Equal((Coin(2), false), await Ask(cluster.Miner));
-        await cluster.Append(cluster.Branch.Extend(1), 22);
-        Assert.Equal((isSealed ? null : Coin(2), false), await Ask(cluster.Miner));
-
-        OutPoint? Coin(int height) => new OutPoint(cluster.Branch.Coinbase(height).Id, 0);
-
-        async Task<(OutPoint?, bool)> Ask(Owner payer)
-        {
-            var funds = await cluster.Grains.GetGrain<IClaimsGrain>(0).GetOrderFunds(payer.Address, [7]);
-            return (funds.MustSpend?.Output, funds.MustWait);
-        }
+        async Task<bool> MustWait() => (await cluster.Grains.GetGrain<IClaimsGrain>(0).GetOrderFunds(cluster.Miner.Address, [7])).MustWait;
     }
 
     [Fact]
-    public async Task Without_the_rule_no_coin_counts_before_votes_have_made_it_final()
+    public async Task A_payer_must_wait_while_a_block_below_the_rule_is_not_final()
     {
-        await using var cluster = await ChainCluster.StartFunded(network: ChainParameters.Sealed(Sealed with { Quorum = 1 }));
+        var planned = Sealed with { Quorum = 1, Changes = [new(10, Sealed.Sealers) { Quorum = 1, AddsClaims = true }] };
+        await using var cluster = await ChainCluster.StartFunded(network: ChainParameters.Sealed(planned));
         var funds = await cluster.Grains.GetGrain<IClaimsGrain>(0).GetOrderFunds(cluster.Miner.Address, [7]);
-        Assert.True(funds is { Funds.Available: > 0, MustSpend: null, MustWait: true });
+        Assert.True(funds is { Funds.Available: > 0, MustWait: true });
     }
 }

@@ -24,7 +24,7 @@ public sealed class BackupTests(PostgreSqlServer server) : IDisposable
         {
             await using var node = await HostedNode.Start(new NodeSettings(store));
             Assert.Equal(0, (await Bloom.Run(node, "import", ReferenceChain.Path)).Code);
-            payment = (await new Payer(node, Path.Combine(_folder.FullName, "my.key")).Pay("1.5"))["txid"];
+            payment = await new Payer(node, Path.Combine(_folder.FullName, "my.key")).SignAndSend(1);
             Assert.Equal(0, (await Bloom.Run(node, "ban", "203.0.113.7", "--for", "1h")).Code);
             var (code, line) = await (store.Database is { } database ? Run("backup", database, DumpFile) : Bloom.Run(node, "backup", DumpFile));
             Assert.True(code == 0, line);

@@ -11,7 +11,7 @@ namespace BloomCoin.Node.Tests.Documentation;
 internal sealed class PayingKey : IAsyncDisposable
 {
     private readonly DirectoryInfo _folder = StoreFolder.Create("bloom-payer-");
-    private readonly RelayedNetwork _network = new(nodes: 1, plain => plain with { Quorum = 1, HasClaims = true });
+    private readonly RelayedNetwork _network = new(nodes: 1, plain => plain with { Quorum = 1 });
     private readonly PrivateKey _key = PrivateKey.Generate(), _account = PrivateKey.Generate();
 
     public TestNode Node => _network[0];

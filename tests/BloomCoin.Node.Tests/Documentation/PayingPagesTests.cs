@@ -159,7 +159,7 @@ public sealed class PayingPagesTests(PayingPagesTests.VotingNode shared) : IClas
         public async ValueTask InitializeAsync()
         {
             await File.WriteAllTextAsync(
-                Network.Network, (Network.Definition with { Quorum = 1, FeeRate = FeeRate, IdleTime = 300, HasClaims = true }).ToJson());
+                Network.Network, (Network.Definition with { Quorum = 1, FeeRate = FeeRate, IdleTime = 300 }).ToJson());
             Node = await HostedNode.Start(Network.Sealer(0, _store, roundsPerSecond: 1000));
         }
 

@@ -28,7 +28,7 @@ public sealed class ServicePageTests(PostgreSqlServer server, BuiltService servi
     public async Task Two_replicas_pay_and_book_200_orders_once_each_while_the_whole_cluster_is_restarted()
     {
         using var network = new OwnNetwork(
-            sealers: 1, allocation: 1_000_000_000, change: plain => plain with { Quorum = 1, HasClaims = true });
+            sealers: 1, allocation: 1_000_000_000, change: plain => plain with { Quorum = 1 });
         using var account = PrivateKey.Generate();
         var (own, chain) = (await server.CreateDatabase(), await server.CreateDatabase());
         await using var database = NpgsqlDataSource.Create(own);
@@ -92,7 +92,7 @@ public sealed class ServicePageTests(PostgreSqlServer server, BuiltService servi
         const int Sealer = 0, Reader = 1, Half = 10;
         await using var pair = await SynchronousPair.Start();
         await using var network = new RelayedNetwork(
-            nodes: 2, plain => plain with { Sealers = [plain.Sealers[Sealer]], Quorum = 1, HasClaims = true });
+            nodes: 2, plain => plain with { Sealers = [plain.Sealers[Sealer]], Quorum = 1 });
         await network.Start(Sealer);
         network[Reader] = await HostedNode.Start(network.SettingsOf(Reader) with
         {

@@ -14,26 +14,23 @@ public sealed class AdoptedClaimsTests
     private static readonly Mark Order = new(Name: 0xabc, Digest: 7);
 
     [Fact]
-    public async Task An_order_needs_the_oldest_coin_until_one_amendment_is_adopted_and_its_claim_counts_afterwards()
+    public async Task No_order_is_paid_until_one_amendment_is_adopted_and_an_earlier_claim_counts_afterwards()
     {
-        await using var network = new RelayedNetwork(nodes: 2, all => all with { Sealers = [all.Sealers[0]], Quorum = 1 });
+        await using var network = new RelayedNetwork(nodes: 2, all => all with { Sealers = [all.Sealers[0]], Quorum = 1, HasClaims = false });
         await network.Start(network.All);
         var (payer, name) = (network.Files.Keys[0], Mark.ToText(Order.Name));
-        Assert.Contains("bloom network propose --claims", (await Bloom.Run(network[0], "status")).Line);
-        var before = await AskFunds(1);
-        Assert.True(before is { Claims: [], MustSpend: not null, MustWait: null });
-
+        Assert.Contains("bloom network propose --signers", (await Bloom.Run(network[0], "status")).Line);
+        Assert.True(await AskFunds(1) is { Claims: [], MustSpend: null, MustWait: true });
         var (first, second) = (Marked(network.Rivals().X), Marked(network.Rivals().X));
-        Assert.Equal($"{first.Inputs[0].Spends}", before.MustSpend.Output);
         await network.Seal(1, first);
         await network.AwaitFinal(network.All, first);
-        Assert.Equal($"{second.Inputs[0].Spends}", (await AskFunds(1)).MustSpend?.Output);
+        var (code, refusal) = await Bloom.Run(network[0], "pay", network.Files.KeyPath(0), $"{network.Files.Keys[1].Address}", "0.001");
+        Assert.Equal(1, code);
+        Assert.Contains("bloom network propose --signers", refusal);
 
-        Assert.Equal(0, (await Bloom.Run(network[0], "network", "propose", "--claims")).Code);
-        await Eventually.Passes(async () => Assert.True(await AskFunds(1) is { MustSpend: null, MustWait: null }));
-        Assert.DoesNotContain("--claims", (await Bloom.Run(network[1], "status")).Line);
-        Assert.Contains("\"claims\": true", (await Bloom.Run(network[1], "network", "export")).Line);
-        Assert.Contains("changes nothing", (await Bloom.Run(network[0], "network", "propose", "--claims")).Line);
+        Assert.Equal(0, (await Bloom.Run(network[0], "network", "propose", "--signers")).Code);
+        await Eventually.Passes(async () => Assert.Null((await AskFunds(1)).MustWait));
+        Assert.DoesNotContain("--signers", (await Bloom.Run(network[1], "status")).Line);
 
         await network.Stop(1);
         await network.Start(1);
@@ -43,7 +40,7 @@ public sealed class AdoptedClaimsTests
         var claim = Assert.Single(found!.Claims);
         Assert.Equal((name, Mark.ToText(Order.Digest), $"{first.Id}"), (claim.Name, claim.Digest, claim.Txid));
         Assert.True(claim.Block?.Confirmations?.Final);
-        Assert.True(await AskFunds(1) is { Claims: [_], MustSpend: null });
+        Assert.True(await AskFunds(1) is { Claims: [_], MustWait: null });
         await network.Pay(network.All);
 
         using var http = new HttpClient { BaseAddress = new Uri($"http://{network[0].Ports.HttpEndpoint}/api/v1/") };

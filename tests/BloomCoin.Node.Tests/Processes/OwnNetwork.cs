@@ -18,7 +18,10 @@ internal sealed class OwnNetwork : IDisposable
     {
         var genesisTime = (uint)TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
         Keys = [.. Enumerable.Range(0, sealers).Select(_ => PrivateKey.Generate())];
-        Definition = new NetworkDefinition("own", genesisTime, blockTime, [.. Keys.Select(key => key.Address)], Changes: [], Seeds: []);
+        Definition = new NetworkDefinition("own", genesisTime, blockTime, [.. Keys.Select(key => key.Address)], Changes: [], Seeds: [])
+        {
+            HasClaims = true,
+        };
         if (allocation > 0) Definition = Definition with { Reward = 0, Allocations = [new(allocation, Keys[0].Address)] };
         Definition = change?.Invoke(Definition) ?? Definition;
         File.WriteAllText(Network, Definition.ToJson());

@@ -39,8 +39,10 @@ public abstract class ReleasedDataTests(PostgreSqlServer server, StorageProvider
         var backup = network.IsFirst && store.Database is null ? null : network.PathOf("shop.backup");
         var written = await Write(network, store, backup);
 
+        var definition = await File.ReadAllBytesAsync(network.Definition);
         await GoOn(network, store, written);
         if (backup is null) return;
+        await File.WriteAllBytesAsync(network.Definition, definition);   // the backup is older than the rule of ids
         await Succeed(restored.Database is { } database
             ? BackupTests.Run("restore", database, backup)
             : ChildProcess.Run("BloomCoin.Node", ["--restore", backup, $"--Bloom:Network={network.Definition}", .. restored.Arguments]));
@@ -60,7 +62,7 @@ public abstract class ReleasedDataTests(PostgreSqlServer server, StorageProvider
         await using (var upgraded = await HostedNode.Start(network.Settings(own, seals: true) with { Services = sealerLog.AddTo }))
         {
             await sealerLog.Await(HasId + sealerId);
-            await Succeed(Bloom.Run(upgraded, network.Pay("new")));
+            await PayAnew(upgraded, network, "new");
         }
 
         Assert.Equal([standbyId], await ReadKnownIds(own));
@@ -97,7 +99,7 @@ public abstract class ReleasedDataTests(PostgreSqlServer server, StorageProvider
         Assert.Contains($"nodes.nodes[0].id = \"{standbyId}\"", listed);
         Assert.Superset(listed, await Ask(sealer, ["nodes"]));
         await Succeed(Bloom.Run(sealer, network.Pay("final")));   // the release has paid this id
-        await Succeed(Bloom.Run(sealer, network.Pay("new")));
+        await PayAnew(sealer, network, "new");
         await Eventually.Passes(async () => Assert.Equal(2 * Coin, await Balance(sealer)));
     }
 
@@ -208,8 +210,23 @@ public abstract class ReleasedDataTests(PostgreSqlServer server, StorageProvider
             Assert.Contains(written.Final, await Succeed(Bloom.Run(sealer, "verify", network.PathOf("receipt.json"), network.Definition)));
         }
 
-        await Succeed(Bloom.Run(sealer, network.Pay("new")));
+        await PayAnew(sealer, network, "new");
         await Eventually.Passes(async () => Assert.Equal(3 * Coin, await Balance(sealer)));
+    }
+
+    /// <summary>Lets a network of an early release remember ids, as docs/upgrading.md says, and pays.</summary>
+    private static async Task PayAnew(TestNode sealer, ReleasedNetwork network, string id)
+    {
+        if ((await Get(sealer, "network"))["claims_from"] is null)
+        {
+            await Succeed(Chain.NetworkDefinition.Parse(await File.ReadAllBytesAsync(network.Definition)).HasVotes
+                ? Bloom.Run(sealer, "network", "propose", "--signers")
+                : Bloom.Run(sealer, "network", "change", network.Definition, "--signers", "--after=10s"));
+        }
+
+        var funds = $"addresses/{Payee}/available?names={Chain.Mark.ToText(1)}";
+        await Eventually.Passes(async () => Assert.Null((await Get(sealer, funds))["must_wait"]));
+        await Succeed(Bloom.Run(sealer, network.Pay(id)));
     }
 
     /// <summary>Returns a line for each value of the answers, so that a later version may add properties.</summary>

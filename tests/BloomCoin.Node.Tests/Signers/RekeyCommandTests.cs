@@ -117,7 +117,7 @@ public sealed class RekeyCommandTests(RekeyCommandTests.Sealer sealer) : IClassF
     [Fact]
     public async Task Without_votes_a_draft_has_no_receipt_and_is_signed_for_the_network_that_its_author_names()
     {
-        await using var network = _network = new(nodes: 1, plain => plain with { Quorum = null, HasClaims = true, HasSigners = true });
+        await using var network = _network = new(nodes: 1, plain => plain with { Quorum = null, HasSigners = true });
         await network.Start(0);
         await Expect(0, "", "keygen a.key", $"pay {network.Files.KeyPath(0)} a.key 0.009 --no-wait");
         await Expect(0, "", $"pay a.key {Payee} 0.0001 --id one --draft one.json");
@@ -167,7 +167,7 @@ public sealed class RekeyCommandTests(RekeyCommandTests.Sealer sealer) : IClassF
     public sealed class Sealer : IAsyncLifetime
     {
         internal RelayedNetwork Network { get; } =
-            new(nodes: 1, plain => plain with { Quorum = 1, MinBlockTimeMs = 200, HasClaims = true, HasSigners = true });
+            new(nodes: 1, plain => plain with { Quorum = 1, MinBlockTimeMs = 200, HasSigners = true });
 
         public async ValueTask InitializeAsync() => await Network.Start(0);
 

@@ -21,8 +21,6 @@ internal sealed class Payer
         _recipient = other.Address;
     }
 
-    public Task<IReadOnlyDictionary<string, string>> Pay(params string[] options) => VerbOutput.Facts(_node, Words(options));
-
     /// <summary>Signs a payment without an id, and does not submit it.</summary>
     public static async Task<(string Txid, string Raw)> Sign(TestNode node, PrivateKey key, Payee payee, PaymentFee? fee = null)
     {
@@ -38,7 +36,7 @@ internal sealed class Payer
         return await Sign(_node, key, new Payee(_recipient, coins * Constants.UnitsPerBloom), fee);
     }
 
-    /// <summary>Pays without an id, and returns the txid. On mainnet, a second order would wait for the block of the first.</summary>
+    /// <summary>Pays without an id, and returns the txid. Mainnet does not remember ids.</summary>
     public async Task<string> SignAndSend(ulong coins, PaymentFee? fee = null)
     {
         var (txid, raw) = await Sign(coins, fee);
@@ -46,7 +44,5 @@ internal sealed class Payer
         return txid;
     }
 
-    public Task<(int Code, string Line)> Try(params string[] options) => Bloom.Run(_node, Words(options));
-
-    private string[] Words(string[] options) => ["pay", _file, _recipient.ToString(), "--no-wait", .. options];
+    public Task<(int Code, string Line)> TryOrder() => Bloom.Run(_node, "pay", _file, $"{_recipient}", "1", "--no-wait");
 }

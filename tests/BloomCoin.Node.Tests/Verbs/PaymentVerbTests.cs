@@ -3,7 +3,7 @@ using BloomCoin.Node.Tests.Processes;
 
 namespace BloomCoin.Node.Tests.Verbs;
 
-/// <summary>Pays from a key file with <c>bloom</c>.</summary>
+/// <summary>Submits payments on mainnet with <c>bloom</c>.</summary>
 [Trait("Needs", "Time")]
 public sealed class PaymentVerbTests
 {
@@ -16,11 +16,10 @@ public sealed class PaymentVerbTests
         Assert.True(code == 0, line);
         var payer = new Payer(node, Path.Combine(store.Directory, "my.key"));
 
-        var first = await payer.Pay("1.5", "--fee-rate", "2");
-        Assert.Equal(("1.50000000 BLOOM", "0.00000472 BLOOM", "1"), (first["amount"], first["fee"], first["inputs"]));
+        var first = await payer.SignAndSend(1, PaymentFee.Fixed(472));
         var second = await payer.SignAndSend(1000, PaymentFee.Fixed(1000));   // spends many outputs, but none of the first
         await CheckRefusals(node, payer);
-        await CheckMempool(node, first["txid"], second);
+        await CheckMempool(node, first, second);
     }
 
     private static async Task CheckRefusals(TestNode node, Payer payer)
@@ -40,9 +39,9 @@ public sealed class PaymentVerbTests
         Assert.Equal(1, code);
         Assert.Contains("it conflicts with a pending transaction", line, StringComparison.Ordinal);
 
-        (code, line) = await payer.Try("3000");
+        (code, line) = await payer.TryOrder();
         Assert.Equal(1, code);
-        Assert.Contains("3000.0", line, StringComparison.Ordinal);
+        Assert.Contains("this network does not remember ids", line, StringComparison.Ordinal);
     }
 
     private static async Task CheckMempool(TestNode node, string first, string second)

@@ -20,7 +20,7 @@ public sealed class PaymentsAtOnceTests
     [Fact]
     public async Task Ten_payments_at_once_from_one_coin_through_three_nodes_all_arrive_exactly_once()
     {
-        using var network = new OwnNetwork(sealers: 3, change: plain => plain with { HasClaims = true });
+        using var network = new OwnNetwork(sealers: 3);
         using NodeStore a = NodeStore.Sqlite(), b = NodeStore.Sqlite(), c = NodeStore.Sqlite();
         await using var first = await HostedNode.Start(Sealer(0, a));
         await using var second = await HostedNode.Start(Sealer(1, b, first.Ports.GatewayAddress));   // the outer nodes hear of each other's payments through the first

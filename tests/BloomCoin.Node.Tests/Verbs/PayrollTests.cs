@@ -21,7 +21,7 @@ public sealed class PayrollTests : IDisposable
     [Fact]
     public async Task A_payroll_of_1000_rows_is_interrupted_sorted_anew_cancelled_and_completed_and_everybody_has_exactly_their_amount()
     {
-        await using var network = new RelayedNetwork(nodes: 3, plain => plain with { HasClaims = true });
+        await using var network = new RelayedNetwork(nodes: 3);
         await network.Start(network.All);
         var (key, table) = (network.Files.KeyPath(0), Path.Combine(_folder.FullName, "wages.csv"));
         var payees = Enumerable.Range(1, 1000).Select(number => new Payee(NewAddress(), 1000 + (ulong)number, "Salary")).ToList();

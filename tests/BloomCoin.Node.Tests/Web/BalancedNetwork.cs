@@ -20,10 +20,9 @@ internal sealed class BalancedNetwork : IAsyncDisposable
 
     private ProxyProcess? _proxy;
 
-    private BalancedNetwork(int coins, bool hasClaims) => Sealers = new RelayedNetwork(nodes: 3, definition => definition with
+    private BalancedNetwork(int coins) => Sealers = new RelayedNetwork(nodes: 3, definition => definition with
     {
         MinBlockTimeMs = 200,
-        HasClaims = hasClaims,
         Allocations = [.. Enumerable.Repeat(new TransactionOutput(Coin, definition.Sealers[0]), coins)],
     })
     { Trust = "Trusted=" };
@@ -43,11 +42,9 @@ internal sealed class BalancedNetwork : IAsyncDisposable
     /// <param name="coins">The number of the payer's coins.</param>
     /// <param name="distance">The delay of each message between the last sealer and the others.</param>
     /// <param name="isLastProcess">Whether the last sealer runs as a process, so that it can be killed.</param>
-    /// <param name="hasClaims">Whether the chain accepts a payer's id only once.</param>
-    public static async Task<BalancedNetwork> Start(
-        string proxy, int coins = 1, TimeSpan distance = default, bool isLastProcess = false, bool hasClaims = true)
+    public static async Task<BalancedNetwork> Start(string proxy, int coins = 1, TimeSpan distance = default, bool isLastProcess = false)
     {
-        var network = new BalancedNetwork(coins, hasClaims);
+        var network = new BalancedNetwork(coins);
         try
         {
             var sealers = network.Sealers;

@@ -101,10 +101,10 @@ public sealed class FaultyBalancerTests(ITestOutputHelper output)
         }
     }
 
-    [Theory, InlineData(true), InlineData(false), NeedsLinux("nginx"), Trait("Needs", "Browser")]
-    public async Task Two_browsers_pay_the_same_ten_requests_once(bool hasClaims)
+    [Fact, NeedsLinux("nginx"), Trait("Needs", "Browser")]
+    public async Task Two_browsers_pay_the_same_ten_requests_once()
     {
-        await using var network = await BalancedNetwork.Start("nginx", hasClaims: hasClaims);
+        await using var network = await BalancedNetwork.Start("nginx");
         await using ReverseProxy first = await Relay(network, 0), second = await Relay(network, 1), last = await Relay(network, 2);
         await using var nginx = await Rotate([first.Address, second.Address, last.Address], "error timeout non_idempotent");
         await using Browser phone = await Browser.Open(390, 720), laptop = await Browser.Open(1200, 800);

@@ -11,7 +11,7 @@ namespace BloomCoin.Node.Tests.Web;
 public sealed class PendingOrderTests : IAsyncLifetime
 {
     private readonly OwnNetwork _network =
-        new(sealers: 1, allocation: 100 * ShopNode.Coin, change: own => own with { Quorum = 1, HasClaims = true, Symbol = "SHOP" });
+        new(sealers: 1, allocation: 100 * ShopNode.Coin, change: own => own with { Quorum = 1, Symbol = "SHOP" });
 
     private readonly NodeStore _store = NodeStore.Sqlite(), _sealerStore = NodeStore.Sqlite();
     private readonly PrivateKey _payee = PrivateKey.Generate();

@@ -14,7 +14,7 @@ public sealed class ShopNode : ICollectionFixture<ShopNode>, IAsyncLifetime
 
     private readonly NodeStore _store = NodeStore.Sqlite();
     private readonly OwnNetwork _network = new(sealers: 1, blockTime: 2, allocation: 1_000_000 * Coin, change: own =>
-        own with { Name = "festival", Symbol = "SHOP", IdleTime = 600, FeeRate = 0, Quorum = 1, HasClaims = true, HasSigners = true });
+        own with { Name = "festival", Symbol = "SHOP", IdleTime = 600, FeeRate = 0, Quorum = 1, HasSigners = true });
 
     private HostedNode? _node;
 

@@ -200,6 +200,16 @@ scenario("Each refusal for lack of money names the balance", async (_, { quote }
     assert.equal(quote(order, funds, Me).fault, `${has} the fee.`);
 });
 
+scenario("Nothing is signed on a network that does not remember ids, also at a node of an earlier version", async (_, { quote }) => {
+  const coin = { output: `${"7".repeat(64)}:0`, amount: 9 * Coin }, funds = { available: 9 * Coin, waiting: 0, outputs: [coin] };
+  assert.ok(quote(request(2), funds, Me).payment);
+  for (const sign of [{ must_wait: true }, { must_spend: coin }]) {
+    const { payment, fault } = quote(request(2), { ...funds, ...sign }, Me);
+    assert.equal(payment, undefined);
+    assert.match(fault, /does not remember ids.*propose --signers/);
+  }
+});
+
 scenario("A row with a corrected reference is paid, under its table's name and under another one", async scene => {
   const rows = [row(Anna, 100, "Jan A"), row(Ben, 200, "Jan B"), row(Cem, 300, "Jan C")];
   await scene.order("Sal 01", rows.with(2, row(Cem, 300, "Jna C")));

@@ -32,10 +32,6 @@ class Ledger {
   spenders = new Map();
   claims = new Map();
 
-  constructor(hasRule) {
-    this.hasRule = hasRule;
-  }
-
   add(tx, height, final) {
     this.txs.set(tx.txid, { ...tx, height, final });
     for (const coin of tx.inputs) this.spenders.set(coin, tx.txid);
@@ -47,8 +43,7 @@ class Ledger {
 
   feeOf = tx => sum(tx.inputs.map(this.outputOf)) - sum(tx.outputs);
 
-  rivalsOf = tx => [...tx.inputs.map(coin => this.txs.get(this.spenders.get(coin))), this.hasRule && this.claims.get(markOf(tx).name)]
-    .filter(Boolean);
+  rivalsOf = tx => [...tx.inputs.map(coin => this.txs.get(this.spenders.get(coin))), this.claims.get(markOf(tx).name)].filter(Boolean);
 
   fits = tx => !this.txs.has(tx.txid) && tx.inputs.every(this.outputOf) && this.rivalsOf(tx).length === 0;
 
@@ -68,7 +63,7 @@ class Node {
 
   get ledger() {
     if (this.cached) return this.cached;
-    const ledger = new Ledger(this.hasRule);
+    const ledger = new Ledger();
     this.blocks.forEach((block, height) => block.forEach(tx => ledger.add(tx, height, height <= this.final)));
     this.pool = this.pool.filter(tx => ledger.fits(tx) && (ledger.add(tx), true));
     return this.cached = ledger;
@@ -110,10 +105,8 @@ class Node {
     const outputs = ledger.coins().filter(coin => !spenderOf(coin)).map(coin => ({ ...coin, pending: coin.height === undefined }));
     const claims = names.flatMap(name => ledger.claims.get(name) ?? [])
       .map(tx => ({ ...markOf(tx), txid: tx.txid, block: blockOf(tx), fee: blockOf(tx) ? undefined : ledger.feeOf(tx) }));
-    const oldest = ledger.coins().find(coin => coin.height <= this.final && !spenderOf(coin)?.final);
-    const condition = this.hasRule ? {} : oldest && !spenderOf(oldest) ? { must_spend: oldest } : { must_wait: true };
     const available = sum(outputs), height = this.blocks.length - 1;
-    return { body: { height, outputs, available, immature: 0, waiting: 0, fee_rate: this.rate, claims, ...condition } };
+    return { body: { height, outputs, available, immature: 0, waiting: 0, fee_rate: this.rate, claims } };
   }
 }
 
@@ -147,7 +140,7 @@ class World {
 
   start(nodes, coins, isStrict = true) {
     this.chain = [[{ txid: hashOf("genesis"), inputs: [], outputs: Array(coins).fill({ amount: Coin, address: Me }) }]];
-    const state = { final: 0, genesis: Genesis, hasRule: this.random() < 0.5, mayReplace: () => this.random() < 0.5 };
+    const state = { final: 0, genesis: Genesis, mayReplace: () => this.random() < 0.5 };
     this.nodes = Array.from({ length: nodes }, () => Object.assign(new Node(), { ...state, blocks: [...this.chain] }));
     let turn = this.below(nodes);
     this.nextNode = () => isStrict ? this.nodes[turn++ % nodes] : this.pick(this.nodes);

@@ -58,7 +58,7 @@ internal static class ChangeNetwork
         {
             if (members.AreGiven(result)) return;
             if (!options.AreGiven(result) && result.GetResult(parent) is null)
-                result.AddError("say what changes, with --add, --remove, --quorum, --claims, --signers, --reward or --fee-rate");
+                result.AddError("say what changes, with --add, --remove, --quorum, --signers, --reward or --fee-rate");
             if (result.GetValue(parent) is not { } hash) return;
             if (!Hash256.TryParse(hash, out _)) result.AddError($"--parent {hash} is not a block hash of 64 hexadecimal digits");
             if (result.GetResult(notice) is not null) result.AddError("--parent says where the change begins, so --after cannot");

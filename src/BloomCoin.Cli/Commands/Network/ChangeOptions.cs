@@ -23,16 +23,10 @@ internal sealed class ChangeOptions
     private readonly Option<ulong?> _reward = AmountOption("--reward", "The coins that each block creates for its sealer.");
     private readonly Option<ulong?> _feeRate = FeeRateOption();
 
-    private readonly Option<bool> _claims = new("--claims")
-    {
-        Description = "Lets the network accept each id of a payer only once, so that a key can pay many orders in a block. "
-            + "Upgrade all nodes first: earlier versions cannot follow afterwards.",
-    };
-
     private readonly Option<bool> _signers = new("--signers")
     {
-        Description = "Lets an address replace its key, or have several signers. Includes --claims. "
-            + "Upgrade all nodes first: earlier versions cannot follow afterwards.",
+        Description = "Lets the network remember ids, without which no wallet pays, and lets an address replace its key or have several "
+            + "signers. Upgrade all nodes first: earlier versions cannot follow afterwards.",
     };
 
     /// <summary>Adds the options to a command.</summary>
@@ -42,7 +36,7 @@ internal sealed class ChangeOptions
         foreach (var option in All) command.Add(option);
     }
 
-    private Option[] All => [_added, _removed, _quorum, _reward, _feeRate, _claims, _signers];
+    private Option[] All => [_added, _removed, _quorum, _reward, _feeRate, _signers];
 
     public static Option<ulong?> AmountOption(string name, string description) =>
         new(name) { Description = description, HelpName = "AMOUNT", CustomParser = AmountParser.Parse };
@@ -71,8 +65,6 @@ internal sealed class ChangeOptions
     /// <summary>Returns the next entry of a definition, without its height; or what is wrong with a key.</summary>
     public (SealerChange? Change, string? Fault) Read(ParseResult parsed, NetworkDefinition network)
     {
-        if (parsed.GetValue(_claims) && network.ClaimsFrom is { } from)
-            return (null, FormattableString.Invariant($"{_claims.Name} changes nothing: the network has that rule from height {from} on"));
         if (parsed.GetValue(_signers) && network.SignersFrom is { } first)
             return (null,
                 FormattableString.Invariant($"{_signers.Name} changes nothing: the network has that rule from height {first} on"));
@@ -94,7 +86,7 @@ internal sealed class ChangeOptions
             Quorum = parsed.GetValue(_quorum) ?? Quorums.AfterChange(network, sealers.Count),
             Reward = parsed.GetValue(_reward),
             FeeRate = parsed.GetValue(_feeRate),
-            AddsClaims = parsed.GetValue(_claims) || (parsed.GetValue(_signers) && network.ClaimsFrom is null),
+            AddsClaims = parsed.GetValue(_signers) && network.ClaimsFrom is null,
             AddsSigners = parsed.GetValue(_signers),
         };
         return (change, null);

@@ -25,7 +25,7 @@ internal static class ProposalCommands
         {
             if (!options.AreGiven(result) && !members.AreGiven(result))
                 result.AddError("say what changes, with --add, --remove, --quorum, --add-member, --remove-member, "
-                    + "--claims, --signers, --reward or --fee-rate");
+                    + "--signers, --reward or --fee-rate");
         });
         command.SetAction((parsed, cancellation) => NodeCommand.Run(context, node, parsed, async api =>
         {

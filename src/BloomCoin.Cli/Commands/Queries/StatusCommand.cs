@@ -43,7 +43,7 @@ public static class StatusText
         if (facts.CheckedHeight is { } done) sheet.Add("restored", $"checked up to height {done}; the rest is only as true as the backup");
         foreach (var id in facts.Proposals ?? []) sheet.Add("proposal", $"{id} waits for this sealer: see bloom network proposals");
         if (facts.ClaimsDue == true)
-            sheet.Add("amendment", "is due: a key pays only one order in a block. Upgrade all nodes, then bloom network propose --claims");
+            sheet.Add("amendment", "is due: no wallet pays until the network remembers ids. Run bloom network propose --signers");
         if (facts.FileOutdated == true) sheet.Add("file", $"lacks a change of the sealers: {ProposalSession.ReplaceFile}");
         if (facts.Pace is { } pace) sheet.Add("pace", pace.NextBlockBy is { } latest ? $"{pace.State}: the next block is due with the next payment, or at {latest}" : pace.State);
         sheet.Add("sync", Describe(facts.Sync));

@@ -40,42 +40,5 @@ public abstract partial class ChainStoreRules
         await AssertNoSpareClaims();
     }
 
-    [Fact]
-    public async Task The_oldest_output_has_an_amount_and_is_final_and_is_unknown_while_a_later_block_has_a_payment_of_its_owner()
-    {
-        var (chain, owner, other) = (TestChain.New(1), new Hash256(Enumerable.Repeat((byte)7, Hash256.Length).ToArray()), default(Hash256));
-        chain.Add(TestChain.Pay(chain[^1], other));
-        var split = Spend(chain[1].Transactions[0], 0, new(0, owner), new(0, owner), new(1, owner), new(70, owner));
-        chain.Add(TestChain.Pay(chain[^1], other, split));
-        chain.Add(TestChain.Pay(chain[^1], owner));
-        await Fill(chain);
-        Assert.Null(await Coins.FindOldest(owner, final: 1));
-        Assert.Equal(new OutPoint(split.Id, 2), (await Coins.FindOldest(owner, final: 2))?.Output);
-        Assert.Equal(new OutPoint(split.Id, 2), (await Coins.FindOldest(owner, final: 3))?.Output);
-
-        var paying = TestChain.Pay(chain[^1], other, Spend(split, 2, new TransactionOutput(1, owner)));
-        Assert.True(await Store.Append(TestChain.Tip(chain[^1]), [paying]));
-        Assert.Null(await Coins.FindOldest(owner, final: 3));
-        Assert.Equal(new OutPoint(split.Id, 3), (await Coins.FindOldest(owner, final: 4))?.Output);
-
-        static Transaction Spend(Transaction maker, uint index, params TransactionOutput[] outputs) =>
-            Transaction.Create([new(new OutPoint(maker.Id, index), default)], outputs);
-    }
-
-    [Fact]   // an idle network makes no blocks, so a sealer's key would wait long for a young reward
-    public async Task The_oldest_output_is_the_first_that_could_be_spent()
-    {
-        var (chain, owner) = (TestChain.New(1), new Hash256(Enumerable.Repeat((byte)7, Hash256.Length).ToArray()));
-        chain.Add(TestChain.Pay(chain[^1], default));
-        chain.Add(TestChain.Pay(chain[^1], owner));
-        var gift = Transaction.Create([new(new OutPoint(chain[1].Transactions[0].Id, 0), default)], [new(5, owner)]);
-        chain.Add(TestChain.Pay(chain[^1], chain[1].Hash, gift));
-        while (chain.Count < 12) chain.Add(TestChain.Empty(chain[^1]));
-        await Fill(chain);
-        foreach (var final in (int[])[3, 11]) Assert.Equal(gift.Id, (await Coins.FindOldest(owner, final))?.Output.TxId);
-        Assert.Null(await Coins.FindOldest(chain[1].Hash, final: 8));
-        Assert.NotNull(await Coins.FindOldest(chain[1].Hash, final: 9));   // block 10 may spend the reward of block 3
-    }
-
     private async Task AssertNoSpareClaims() => Assert.Equal(0, (await _storage.Audit.TakeCensus(CancellationToken.None)).SpareClaims);
 }

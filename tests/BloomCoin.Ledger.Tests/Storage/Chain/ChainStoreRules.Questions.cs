@@ -20,8 +20,7 @@ public abstract partial class ChainStoreRules
             chain.Add(TestChain.Pay(chain[^1], owner, Transaction.Create([new(new OutPoint(chain[^1].Block.Transactions[0].Id, 0), default)], outputs)));
         }
 
-        var newcomer = chain[1].Hash;
-        chain.Add(TestChain.Pay(chain[^1], newcomer));
+        chain.Add(TestChain.Pay(chain[^1], chain[1].Hash));
         await Fill(chain);
         Assert.Equal((Blocks * Outputs) + 1, (await Coins.ReadBalance(owner)).Outputs);
         var questions = new Dictionary<string, Func<ICoinStore, Task>>(StringComparer.Ordinal)
@@ -31,7 +30,6 @@ public abstract partial class ChainStoreRules
             ["unspent"] = coins => coins.ReadUnspent(owner, null, 10),
             ["unspent, a later page"] = coins => coins.ReadUnspent(owner, new OutPoint(chain[5].Block.Transactions[1].Id, 995), 10),
             ["largest"] = coins => coins.ReadLargest(owner, null, 10),
-            ["the oldest output of an address that has few"] = coins => coins.FindOldest(newcomer, chain.Count + 9),
             ["supply"] = coins => coins.ReadSupply(),
         };
         foreach (var (name, question) in questions)

@@ -194,8 +194,6 @@ internal class MemoryStore(Database database) : IChainStore, ICoinStore, IVoteSt
     Task<IReadOnlyList<StoredClaim>> ICoinStore.FindClaimants(IReadOnlyList<PayerClaim> claims, CancellationToken cancellation) =>
         throw Unused();
 
-    Task<Unspent?> ICoinStore.FindOldest(Hash256 address, int final, CancellationToken cancellation) => throw Unused();
-
     Task<AddressBalance> ICoinStore.ReadBalance(Hash256 address, CancellationToken cancellation) => throw Unused();
 
     Task<IReadOnlyList<Unspent>> ICoinStore.ReadUnspent(Hash256 address, OutPoint? after, int count, CancellationToken cancellation) =>
