@@ -59,6 +59,6 @@ public sealed record AmendmentView(
 public sealed record ApprovalReport([property: Id(0)] Proposal? Proposal, [property: Id(1)] string? Refusal)
 {
     /// <summary>The refusal that the HTTP API answers with 503. Silos recognise the refusal by its text, so the text must stay.</summary>
-    internal static ApprovalReport SignerDown { get; } =
-        new(null, "the signer of the sealer's key is unavailable; bloom status names the cause, and the approval can be repeated");
+    internal static ApprovalReport AgentDown { get; } =
+        new(null, "the agent of the sealer's key is unavailable; bloom status names the cause, and the approval can be repeated");
 }

@@ -40,6 +40,6 @@ public enum SealWait
     /// <summary>The end of a pause that protects finality, as after a restore. The node's conditions say what ends the pause.</summary>
     Recovery = 11,
 
-    /// <summary>The external signer of the sealer's key, which has failed. The node's conditions name the cause.</summary>
+    /// <summary>The agent of the sealer's key, which has failed. The node's conditions name the cause.</summary>
     Signer = 12,
 }

@@ -33,7 +33,7 @@ public static class KeyFile
     /// <summary>Writes a key to a new file and flushes it to the disk.</summary>
     /// <exception cref="IOException">The file exists or cannot be written. After a crash it is whole or missing.</exception>
     /// <exception cref="UnauthorizedAccessException">The user may not write there.</exception>
-    /// <exception cref="ArgumentException">The key has an external signer, and so no seed.</exception>
+    /// <exception cref="ArgumentException">An agent holds the key, so there is no seed.</exception>
     public static void Create(string path, PrivateKey key)
     {
         RequireSeed(key);
@@ -76,7 +76,7 @@ public static class KeyFile
 
     private static void RequireSeed(PrivateKey key)
     {
-        if (key.Signer is not null) throw new ArgumentException("a key with an external signer has no seed to write", nameof(key));
+        if (key.Agent is not null) throw new ArgumentException("a key in an agent has no seed to write", nameof(key));
     }
 
     private static void Create(string path, Action<Stream> write)

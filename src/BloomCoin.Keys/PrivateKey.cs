@@ -12,16 +12,16 @@ namespace BloomCoin.Keys;
 /// <summary>
 /// An Ed25519 private key, and the address for which it signs. Only <see cref="KeyFile"/> has access to the seed.
 /// </summary>
-/// <remarks>With an external signer, each method that signs waits for the signer, and can throw <see cref="SignerException"/>.</remarks>
+/// <remarks>With a key agent, each method that signs waits for the agent, and can throw <see cref="SignerException"/>.</remarks>
 public sealed class PrivateKey : IDisposable
 {
     /// <summary>Bytes of the seed (the private key of RFC 8032), from which the key pair is derived.</summary>
     public const int SeedLength = 32;
 
-    /// <summary>Null for a key with a <see cref="Signer"/>.</summary>
+    /// <summary>Null for a key with an <see cref="Agent"/>.</summary>
     private readonly Key? _key;
 
-    internal PrivateKey(Hash256 publicKey, ExternalSigner signer) => (Address, PublicKey, Signer) = (publicKey, publicKey, signer);
+    internal PrivateKey(Hash256 publicKey, KeyAgent agent) => (Address, PublicKey, Agent) = (publicKey, publicKey, agent);
 
     private PrivateKey(Key key)
     {
@@ -37,7 +37,7 @@ public sealed class PrivateKey : IDisposable
     public Hash256 PublicKey { get; }
 
     /// <summary>What signs outside this process; null for a key with a seed.</summary>
-    internal ExternalSigner? Signer { get; }
+    internal KeyAgent? Agent { get; }
 
     /// <summary>Generates a new key with the system's random number generator.</summary>
     public static PrivateKey Generate() => new(Key.Create(SignatureAlgorithm.Ed25519, Exportable()));
@@ -61,15 +61,15 @@ public sealed class PrivateKey : IDisposable
     public static PrivateKey FromSigner(Hash256 address, Func<byte[], byte[]> sign)
     {
         ArgumentNullException.ThrowIfNull(sign);
-        return new(address, new ExternalSigner(address, sign));
+        return new(address, new KeyAgent(address, sign));
     }
 
     /// <summary>Returns a copy of the key that signs for an address. The chain accepts that once the key is among its signers.</summary>
     public PrivateKey For(Hash256 address)
     {
         Span<byte> seed = stackalloc byte[SeedLength];
-        if (Signer is null) CopySeedTo(seed);
-        var copy = Signer is null ? FromSeed(seed) : new PrivateKey(PublicKey, Signer);
+        if (Agent is null) CopySeedTo(seed);
+        var copy = Agent is null ? FromSeed(seed) : new PrivateKey(PublicKey, Agent);
         CryptographicOperations.ZeroMemory(seed);
         copy.Address = address;
         return copy;
@@ -125,17 +125,17 @@ public sealed class PrivateKey : IDisposable
     public PeerCredential Certify(Hash256 certificate, ulong end, Hash256 genesisHash) =>
         new(PublicKey, end, SignBytes(PeerCredential.GetSignedBytes(genesisHash, end, certificate)));
 
-    /// <summary>Makes an external signer sign a text that is no transaction, to show that it holds the key.</summary>
-    /// <exception cref="SignerException">The signer has given no valid signature.</exception>
+    /// <summary>Makes a key agent sign a text that is no transaction, to show that it holds the key.</summary>
+    /// <exception cref="SignerException">The agent has given no valid signature.</exception>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public void Probe()
     {
-        if (Signer?.Probe() is { } fault) throw new SignerException($"the key {PublicKey} cannot sign: {fault}");
+        if (Agent?.Probe() is { } fault) throw new SignerException($"the key {PublicKey} cannot sign: {fault}");
     }
 
     public void Dispose() => _key?.Dispose();
 
-    /// <summary>Returns null instead of throwing if the signer fails. <see cref="ExternalSigner.Fault"/> then has the cause.</summary>
+    /// <summary>Returns null instead of throwing if the agent fails. <see cref="KeyAgent.Fault"/> then has the cause.</summary>
     internal Vote? TrySign(Func<PrivateKey, Vote> sign)
     {
         try
@@ -156,7 +156,7 @@ public sealed class PrivateKey : IDisposable
         CryptographicOperations.ZeroMemory(seed);
     }
 
-    internal byte[] SignBytes(ReadOnlySpan<byte> message) => Signer?.Sign(message) ?? SignatureAlgorithm.Ed25519.Sign(_key!, message);
+    internal byte[] SignBytes(ReadOnlySpan<byte> message) => Agent?.Sign(message) ?? SignatureAlgorithm.Ed25519.Sign(_key!, message);
 
     private static KeyCreationParameters Exportable() => new() { ExportPolicy = KeyExportPolicies.AllowPlaintextExport };
 }

@@ -49,7 +49,7 @@ public sealed class Purse
     /// <summary>Returns the same coins for transactions that several keys sign. Without any, the unknown keys may be in agents.</summary>
     public Purse For(IReadOnlyList<PrivateKey> keys) => new(_largest, Total, Count)
     {
-        MaxSignedBytes = keys.Count > 0 && keys.All(key => key.Signer?.Agent is null) ? Payment.MaxLength : SshAgent.MaxSignedBytes,
+        MaxSignedBytes = keys.Count > 0 && keys.All(key => key.Agent?.Ssh is null) ? Payment.MaxLength : SshAgent.MaxSignedBytes,
     };
 
     /// <summary>Returns what is left after a payment, including the payment's change.</summary>

@@ -1,7 +1,7 @@
 namespace BloomCoin.Keys;
 
 /// <summary>
-/// The signer of a key outside this process has given no valid signature. The message is one line, and the call can be repeated.
+/// The agent of a key outside this process has given no valid signature. The message is one line, and the call can be repeated.
 /// </summary>
 public sealed class SignerException : Exception
 {

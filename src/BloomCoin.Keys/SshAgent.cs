@@ -51,7 +51,7 @@ internal sealed class SshAgent(string socket, TimeSpan timeout)
 
     /// <summary>Whether the agent has had nothing to sign for a while.</summary>
     public bool IsIdle => !_isUnanswered && Time.GetElapsedTime(Volatile.Read(ref _ended)) is var pause
-        && pause >= ExternalSigner.ProbePeriod && pause >= IdleFactor * Duration;
+        && pause >= KeyAgent.ProbePeriod && pause >= IdleFactor * Duration;
 
     /// <summary>Returns whether a path can name a socket in a key file and in a message.</summary>
     public static bool IsSocketPath(string path) => path is ['/', .., not ' '] && Encoding.UTF8.GetByteCount(path) <= MaxPathBytes
@@ -59,9 +59,9 @@ internal sealed class SshAgent(string socket, TimeSpan timeout)
 
     /// <summary>Returns a key that signs through the agent. Does not contact the agent.</summary>
     /// <param name="address">The public key.</param>
-    /// <param name="failsFast">See <see cref="ExternalSigner.FailsFast"/>.</param>
+    /// <param name="failsFast">See <see cref="KeyAgent.FailsFast"/>.</param>
     public PrivateKey OpenKey(Hash256 address, bool failsFast = false) =>
-        new(address, new ExternalSigner(address, message => Sign(address, message)) { Agent = this, FailsFast = failsFast });
+        new(address, new KeyAgent(address, message => Sign(address, message)) { Ssh = this, FailsFast = failsFast });
 
     /// <summary>Returns the addresses of the agent's Ed25519 keys: at least one.</summary>
     /// <exception cref="SignerException">The agent has no such key, or gives no valid answer in time.</exception>

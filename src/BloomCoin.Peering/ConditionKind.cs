@@ -71,7 +71,7 @@ public enum ConditionKind
     /// wrong answers. A sealer neither seals nor votes meanwhile.
     /// </summary>
     /// <remarks>Unlock the agent, or restart it and add the key, with the commands in the message. The node needs no restart.</remarks>
-    // Tests: SignerOutageTests.
+    // Tests: AgentOutageTests.
     SignerUnavailable = 9,
 
     /// <summary>

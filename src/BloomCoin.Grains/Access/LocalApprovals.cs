@@ -14,7 +14,7 @@ public sealed class LocalApprovals(MinerSettings miner)
     private const string SignatureKey = "bloom.approval";
 
     /// <summary>Adds the proof to the grain calls of the present request, if this silo has the key.</summary>
-    /// <exception cref="SignerException">The signer of this silo is down. The HTTP API answers 503.</exception>
+    /// <exception cref="SignerException">The agent of this silo is down. The HTTP API answers 503.</exception>
     public void Vouch(Amendment amendment)
     {
         if (miner.Key is { } key) RequestContext.Set(SignatureKey, key.Approve(amendment).Signature.ToArray());

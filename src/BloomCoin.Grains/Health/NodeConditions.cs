@@ -118,7 +118,7 @@ public sealed record NodeCondition(ConditionKind Kind, string Text, bool IsHere,
     {
         ConditionKind.PeerUnreachable => $"{PublicCause ?? "a peer cannot be reached, or is refused"}; {AskWithToken}",
         ConditionKind.PeerSlow => "the link to a peer is slow, or that peer's machine; bloom status names the peer with the node's token",
-        ConditionKind.SignerUnavailable => $"the signer of the node's key is unavailable; {AskWithToken}",
+        ConditionKind.SignerUnavailable => $"the agent of the node's key is unavailable; {AskWithToken}",
         ConditionKind.NodeIdTwice => $"two running nodes have one node ID; {AskWithToken}",
         ConditionKind.KnownNodesFull => $"the sealer's list of known nodes is full; {AskWithToken}",
         ConditionKind.DatabaseDeleted => $"the database was deleted or replaced while the node runs; {AskWithToken}",

@@ -127,7 +127,7 @@ internal sealed class ChainWatch(
     }
 
     /// <summary>
-    /// Returns whether this node explains why nothing moves: its sealer is starting, or another condition names its signer or a slow part.
+    /// Returns whether this node explains why nothing moves: its sealer is starting, or another condition names its agent or a slow part.
     /// A writer that has time to spare has seen all that its peers have sent, so a slow part alone excuses no sealer.
     /// </summary>
     private bool IsOwnFault(ChainWriter chain, ChainVotes? votes) => (conditions.IsNodeSlow && chain.IsHeldUp)

@@ -25,7 +25,7 @@ internal sealed class MinerLoop(
     string name, MinerSettings settings, IMinerHost host, SealedRules rules, PrivateKey key, MinerFigures figures, TimeProvider time,
     ILogger log)
 {
-    /// <summary>The pause after a failure of the chain or of the signer.</summary>
+    /// <summary>The pause after a failure of the chain or of the agent.</summary>
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
 
     /// <summary>The pause after a selection that contradicts the mempool's news, in case no further news come.</summary>

@@ -45,7 +45,7 @@ internal sealed class Amending(
         Pool.Sweep(AmendmentRules.FindList(network), now);
         var known = Pool.Find(asked.Id) ?? Pool.Open.LastOrDefault(open => open.Amendment.IsLike(asked));
         var amendment = known?.Amendment ?? asked;
-        if (key!.TrySign(sealer => sealer.Approve(amendment)) is not { } approval) return ApprovalReport.SignerDown;
+        if (key!.TrySign(sealer => sealer.Approve(amendment)) is not { } approval) return ApprovalReport.AgentDown;
         var own = new Proposal(amendment, [.. known?.Approvals.Where(other => other.Key != key.Address) ?? [], approval]);
         var refusal = AmendmentRules.Screen(own, AmendmentRules.FindList(network), parameters.GenesisHash, now)
             ?? await voting.Writer.Cores.Run(amendment.FindKeyFault)

@@ -29,7 +29,7 @@ internal sealed class SealGate(
     private volatile Hash256[] _connected = [];
 
     /// <summary>Changes only with a step, because a step tells the miners of a new <see cref="Summary"/>.</summary>
-    private volatile bool _isSignerDown;
+    private volatile bool _isAgentDown;
 
     /// <summary>What <see cref="Clocks"/> has said in the last step.</summary>
     private volatile bool _isAheadOfCluster;
@@ -45,8 +45,8 @@ internal sealed class SealGate(
 
     public Attendance Attendance { get; } = new(key, turnout, time);
 
-    /// <summary>The external signer of the key; null if there is none.</summary>
-    public ExternalSigner? Signer { get; init; }
+    /// <summary>The agent of the key; null if there is none.</summary>
+    public KeyAgent? Agent { get; init; }
 
     /// <summary>The clocks of the cluster; null on SQLite.</summary>
     public SiloClocks? Clocks { get; set; }
@@ -69,7 +69,7 @@ internal sealed class SealGate(
         Attendance.Follow(SealerList.At(network, height), news, step.State.Final.Height);
         if (step.Wanted != _lacking.Block) _lacking = (step.Wanted, time.GetTimestamp());
         _isOvertaken = step.Wanted?.Height >= height && time.GetElapsedTime(_lacking.Since) < LongestCatchUp;
-        (_news, _next, _isSignerDown) = (news, next, Signer?.Fault is not null);
+        (_news, _next, _isAgentDown) = (news, next, Agent?.Fault is not null);
         _isAheadOfCluster = Clocks?.StopsSealer == true;
         _isClockNew = _clock.IsNew && step.Tip.Height > 0 && network.SealersAt(height) is [var only] && only == key;
     }
@@ -120,7 +120,7 @@ internal sealed class SealGate(
 
     private SealWait? FindHold() =>
         finality.IsUnsettled ? SealWait.Store
-        : _isSignerDown ? SealWait.Signer
+        : _isAgentDown ? SealWait.Signer
         : !MayUseKey() || !voter.Follows(parameters.Definition!) ? SealWait.Recovery
         : _news.IsClockAhead || _isAheadOfCluster ? SealWait.Clock
         : _news.IsBehind || _isOvertaken ? SealWait.Sync

@@ -45,10 +45,10 @@ internal static class KeyFiles
                 + "A node seals and connects with the key that the network's definition names, whoever spends its rewards");
         }
 
-        if (key.Signer?.Agent?.Path is not { } socket) return key;
+        if (key.Agent?.Ssh?.Path is not { } socket) return key;
 
         // Two keys in one agent share its client, so that their requests take turns.
-        var agent = other?.Signer?.Agent is { } shared && shared.Path == socket ? shared : new SshAgent(socket, AgentTimeout);
+        var agent = other?.Agent?.Ssh is { } shared && shared.Path == socket ? shared : new SshAgent(socket, AgentTimeout);
         return agent.OpenKey(key.Address, failsFast: true);
     }
 

@@ -146,7 +146,7 @@ internal sealed class NodeComposition(
     private void AddSealing(IServiceCollection services)
     {
         services.AddSingleton(mining).AddSingleton(mining.Settings).AddSingleton(key);
-        if (_node.Roles.HasFlag(SiloRoles.Compute)) services.AddHostedService<SignerWatch>().AddHostedService<MinerHost>();
+        if (_node.Roles.HasFlag(SiloRoles.Compute)) services.AddHostedService<AgentWatch>().AddHostedService<MinerHost>();
         if (parameters != ChainParameters.Mainnet && parameters != ChainParameters.Devnet)
             services.AddHostedService(provider => ActivatorUtilities.CreateInstance<DefinitionWatch>(provider, _node.Network));
     }

@@ -92,7 +92,7 @@ internal sealed partial class NodeProblems(TimeProvider time, ILogger<NodeProble
         StoreUnavailableException => (
             StatusCodes.Status503ServiceUnavailable,
             request.HttpContext.Has(Right.Operate) ? exception.Message : $"{NodeHealth.StoreFails}; repeat the request"),
-        SignerException => (StatusCodes.Status503ServiceUnavailable, ApprovalReport.SignerDown.Refusal),
+        SignerException => (StatusCodes.Status503ServiceUnavailable, ApprovalReport.AgentDown.Refusal),
         NodeUnreachableException or OrleansException or TimeoutException or OperationCanceledException => (StatusCodes.Status503ServiceUnavailable, null),
         _ => (StatusCodes.Status500InternalServerError, null),
     };

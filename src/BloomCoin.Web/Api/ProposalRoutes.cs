@@ -146,7 +146,7 @@ internal static class ProposalRoutes
 
     private static Results<Ok<ProposalFacts>, ProblemHttpResult> Answer(ApprovalReport report, SealerList list) =>
         report.Proposal is { } proposal ? TypedResults.Ok(Describe(proposal, list.Quorum))
-        : report == ApprovalReport.SignerDown ? TypedResults.Problem(report.Refusal, statusCode: StatusCodes.Status503ServiceUnavailable)
+        : report == ApprovalReport.AgentDown ? TypedResults.Problem(report.Refusal, statusCode: StatusCodes.Status503ServiceUnavailable)
         : Refused($"the node does not approve it: {report.Refusal}");
 
     private static ProposalFacts Describe(Proposal proposal, int needed)

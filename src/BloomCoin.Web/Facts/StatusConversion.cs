@@ -73,7 +73,7 @@ internal static class StatusConversion
                 SealWait.Clock => "a correct clock",
                 SealWait.Amendment => "the votes on an amendment",
                 SealWait.Recovery => "the end of the sealer's pause",
-                SealWait.Signer => "the signer of the sealer's key",
+                SealWait.Signer => "the agent of the sealer's key",
                 _ => null,
             },
         };

@@ -47,7 +47,7 @@ public sealed class KeyFileTests : IDisposable
             using var named = _key.For(address);
             KeyFile.SetAddress(FilePath, named);
             using var read = KeyFile.Read(FilePath, () => "a password").Key!;
-            Assert.Equal((address, _key.Address, kind == "agent"), (read.Address, read.PublicKey, read.Signer is not null));
+            Assert.Equal((address, _key.Address, kind == "agent"), (read.Address, read.PublicKey, read.Agent is not null));
             Assert.Equal(address, KeyFile.ReadAddress(FilePath, () => null).Address);
         }
     }

@@ -32,6 +32,15 @@ public sealed class WalletScenarioTests
         Assert.Equal(scenario.Result is not ("refused" or "undecided"), scenario.IsFinal);
     }
 
+    [Theory, InlineData(false), InlineData(true)]   // every wallet reads an answer without must_wait as "the network has the rule"
+    public void The_answer_of_an_earlier_silo_that_names_a_coin_tells_the_payer_to_wait(bool namesCoin)
+    {
+        var coin = new AvailableOutput(new OutPoint(TestBlocks.Bob, 0), 5, IsPending: false);
+        var funds = new OrderFunds(new(1, 5, 0, 0, [coin]), []) { MustSpend = namesCoin ? coin : null };
+        var facts = AvailableFacts.Of($"{TestBlocks.Alice}", funds);
+        Assert.Equal((namesCoin, null), (facts.MustWait == true, facts.MustSpend));
+    }
+
     /// <summary>Passes the calls of an interface on, except those for which a function has an answer.</summary>
     public class Interceptor : DispatchProxy
     {

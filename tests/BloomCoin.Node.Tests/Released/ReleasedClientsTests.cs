@@ -50,7 +50,7 @@ public sealed class ReleasedClientsTests
         {
             await using var status = await network.Launch(node, "status");
             var (_, text) = await status.ExitAndLines();
-            Assert.Contains("waits for the signer of the sealer's key", text);
+            Assert.Contains("waits for the agent of the sealer's key", text);
             Assert.Contains("absent.sock does not run", text);
         });
 

@@ -71,8 +71,8 @@ internal enum Faults
     /// <summary>The network is private at some time, and amendments change its members.</summary>
     Members = 2_097_152,
 
-    /// <summary>The keys are with external signers, which at times refuse requests or give wrong signatures.</summary>
-    Signers = 8_388_608,
+    /// <summary>The keys are with key agents, which at times refuse requests or give wrong signatures.</summary>
+    Agents = 8_388_608,
 
     /// <summary>The faults by which a sealer forgets what it has signed.</summary>
     Forgetting = Restores | Failovers | Copies,
@@ -108,7 +108,7 @@ internal sealed record FinalitySetting(string Name, Faults Faults)
         new("pauses", Faults.Links | Faults.Pauses),
         new("stores", Faults.Links | Faults.Stores),
         new("clocks", Faults.Links | Faults.Clocks),
-        new("signers", Faults.Links | Faults.Signers),
+        new("agents", Faults.Links | Faults.Agents),
         new("liars", Faults.Links | Faults.Liars),
         new("restores", Faults.Links | Faults.Restores),
         new("failovers", Faults.Links | Faults.Failovers),
@@ -134,7 +134,7 @@ internal sealed record FinalitySetting(string Name, Faults Faults)
         new("improvised", Faults.Liars) { Tactics = Tactics.Improvised },
         new("fast", Faults.None) { HasFastBlocks = true },
         new("fast-mixed", Amended | Machines | Faults.Liars | Faults.Forgetting) { HasFastBlocks = true },
-        new("fast-signers", Amended | Faults.Liars | Faults.Restores | Faults.Signers) { HasFastBlocks = true },
+        new("fast-agents", Amended | Faults.Liars | Faults.Restores | Faults.Agents) { HasFastBlocks = true },
         new("fast-combined", Faults.None) { HasFastBlocks = true, IsCombined = true },
         new("fast-cartel", Faults.Liars) { HasFastBlocks = true, Tactics = Tactics.All },
         new("fast-improvised", Faults.Liars) { HasFastBlocks = true, Tactics = Tactics.Improvised },

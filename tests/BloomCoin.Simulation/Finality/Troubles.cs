@@ -23,7 +23,7 @@ internal sealed class Troubles(FinalitySetting setting, World world, Links links
         if (setting.Has(Faults.Crashes)) Strike(4, node => node.Crash(world.Between(0, 6)));
         if (setting.Has(Faults.Pauses)) Strike(6, node => node.Pause(world.Between(0, world.Pick([1, 10])), world.Chance(0.6)));
         if (setting.Has(Faults.Stores)) DisturbStores();
-        if (setting.Has(Faults.Signers)) DisturbSigners();
+        if (setting.Has(Faults.Agents)) DisturbAgents();
         if (setting.Has(Faults.Forgetting)) SetStoresBack();
         if (setting.Has(Faults.Clocks)) SetClocks();
         if (setting.Has(Faults.Amendments) && !setting.IsCalm) DisturbAmendments();
@@ -57,7 +57,7 @@ internal sealed class Troubles(FinalitySetting setting, World world, Links links
         foreach (var node in nodes)
         {
             (node.Database.FailureRate, node.Database.DownUntil, node.ClockError) = (0, TimeSpan.Zero, TimeSpan.Zero);
-            if (setting.Has(Faults.Signers)) node.SignerFailureRate = 0;
+            if (setting.Has(Faults.Agents)) node.AgentFailureRate = 0;
             if (setting.Has(Faults.Changes)) node.Redefine(files[^1]);
         }
     }
@@ -158,13 +158,13 @@ internal sealed class Troubles(FinalitySetting setting, World world, Links links
         node.Tell(Invariant($"ITS DATABASE is down for {down} s, and then fails in {rate:P0} of the calls"));
     });
 
-    private void DisturbSigners()
+    private void DisturbAgents()
     {
-        foreach (var node in nodes) node.SignerFailureRate = 0;
+        foreach (var node in nodes) node.AgentFailureRate = 0;
         Often(0, 3, () =>
         {
             var node = world.Pick(nodes);
-            node.SignerFailureRate = world.Pick([0, 0.1, 0.5, 1]);
+            node.AgentFailureRate = world.Pick([0, 0.1, 0.5, 1]);
         });
     }
 

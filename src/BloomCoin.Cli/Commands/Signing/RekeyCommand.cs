@@ -50,7 +50,7 @@ public sealed class RekeyCommand
 
         var exists = Path.Exists(_newPath);
         (opened, fault) = exists ? OpenNew()
-            : old.Signer is null ? (PrivateKey.Generate(), null)
+            : old.Agent is null ? (PrivateKey.Generate(), null)
             : (null, $"there is no file {_newPath}: make it with bloom keygen, with --agent if the new key is in an agent too");
         using var read = opened;
         if (read is null) return _context.End(ExitCode.Unusable, fault!);

@@ -49,7 +49,7 @@ public sealed class ExternalKeyTests : IDisposable
     public void A_file_is_read_without_its_agent_however_an_editor_has_saved_it(string encoding)
     {
         using var key = Read("\tagent   /no such/földer/a.sock  # the HSM\r\n", Encoding.GetEncoding(encoding)).Key;
-        Assert.Equal((_seeded.Address, "/no such/földer/a.sock"), (key!.Address, key.Signer!.Agent!.Path));
+        Assert.Equal((_seeded.Address, "/no such/földer/a.sock"), (key!.Address, key.Agent!.Ssh!.Path));
     }
 
     [Theory]

@@ -20,25 +20,25 @@ public sealed class SlowAgentTests : IDisposable
     public void A_probe_is_needed_only_after_a_pause_and_never_during_a_signature(int duration, int pause)
     {
         var (time, needs) = (new Milliseconds { Now = 1000 }, new List<bool>());
-        ExternalSigner signer = null!;
+        KeyAgent holder = null!;
         using var agent = new ScriptedAgent(_ =>
         {
             time.Now += duration;
-            needs.Add(signer.NeedsProbe);
+            needs.Add(holder.NeedsProbe);
             return Frame(SignatureOf(_seeded.SignBytes([1])));
         });
         using var key = new SshAgent(agent.Socket, Eventually.Limit) { Time = time }.OpenKey(_seeded.Address, failsFast: true);
-        signer = key.Signer!;
+        holder = key.Agent!;
 
-        needs.Add(signer.NeedsProbe);
+        needs.Add(holder.NeedsProbe);
         key.SignBytes([1]);
         time.Now += pause - 1;
-        needs.Add(signer.NeedsProbe);
+        needs.Add(holder.NeedsProbe);
         time.Now++;
-        Assert.Equal([true, false, false, true], needs.Append(signer.NeedsProbe));
+        Assert.Equal([true, false, false, true], needs.Append(holder.NeedsProbe));
 
         Assert.Throws<SignerException>(() => key.SignBytes([2]));
-        Assert.True(signer.NeedsProbe);
+        Assert.True(holder.NeedsProbe);
     }
 
     [Fact]

@@ -74,7 +74,7 @@ public sealed class SshAgentTests : IAsyncLifetime
         Assert.Contains(Enumerable.Range(0, 5_000), _ => Fail(hasty).EndsWith("accepts no further connection", StringComparison.Ordinal));
 
         await _agent.Process.Continue();
-        await Eventually.True("the agent has room again", () => _key.Signer!.Probe() is null);
+        await Eventually.True("the agent has room again", () => _key.Agent!.Probe() is null);
         Assert.Equal(_seeded.SignBytes([2]), _key.SignBytes([2]));
     }
 

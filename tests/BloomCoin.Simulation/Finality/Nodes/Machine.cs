@@ -32,8 +32,8 @@ internal sealed class Machine
 
     public PrivateKey Key { get; set; }
 
-    /// <summary>The share of the requests that its external signer fails; null if its silos have the key's seed.</summary>
-    public double? SignerFailureRate { get; set; }
+    /// <summary>The share of the requests that its key agent fails; null if its silos have the key's seed.</summary>
+    public double? AgentFailureRate { get; set; }
 
     /// <summary>The key that it shows to its peers; null if it has none.</summary>
     public Hash256? NodeKey { get; set; }
@@ -124,13 +124,13 @@ internal sealed class Machine
     public PrivateKey OpenKey()
     {
         var key = Key;
-        return SignerFailureRate is null ? key : new(key.Address, new ExternalSigner(key.Address, Sign) { FailsFast = true });
+        return AgentFailureRate is null ? key : new(key.Address, new KeyAgent(key.Address, Sign) { FailsFast = true });
 
         byte[] Sign(byte[] message)
         {
-            if (!_world.Chance(SignerFailureRate!.Value)) return key.SignBytes(message);
-            Tell("ITS SIGNER fails");
-            return _world.Chance(0.5) ? key.SignBytes([.. message, 0]) : throw new SignerException("the signer refuses");
+            if (!_world.Chance(AgentFailureRate!.Value)) return key.SignBytes(message);
+            Tell("ITS AGENT fails");
+            return _world.Chance(0.5) ? key.SignBytes([.. message, 0]) : throw new SignerException("the agent refuses");
         }
     }
 

@@ -119,7 +119,7 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
         Every(TimeSpan.FromSeconds(1), FollowFile);
         Every(new MempoolLimits().Upkeep, Pool.Upkeep);
         Every(Parameters.BlockTime, Pool.Retry);
-        if (_key.Signer is { } signer) Every(ExternalSigner.ProbePeriod, () => Task.FromResult(signer.Probe()));
+        if (_key.Agent is { } agent) Every(KeyAgent.ProbePeriod, () => Task.FromResult(agent.Probe()));
         if (Machine.WatchesDelays) WatchDelays();
         if (!Machine.Seals && !Machine.OnlyMines) return;
         while (!Parameters.Definition!.MaySeal(_key.Address)) await Task.Delay(TimeSpan.FromSeconds(1), Time);

@@ -14,7 +14,7 @@ namespace BloomCoin.Node.Tests.Signers;
 /// <summary>Networks with fast blocks whose first sealer has its key in OpenSSH's agent.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Trait("Needs", "Time"), Trait("Needs", "SshAgent"), NeedsLinux("ssh-agent")]
-public sealed class SignerOutageTests : IAsyncLifetime
+public sealed class AgentOutageTests : IAsyncLifetime
 {
     private readonly AgentProcess _agent = new();
 
@@ -42,7 +42,7 @@ public sealed class SignerOutageTests : IAsyncLifetime
             await Eventually.Passes(() => Assert.Contains(cause, ReadCondition(network)));
             await Eventually.True("the node accepts a payment without its agent", () => network.Submit(0, during));
             await Eventually.Passes(async () => Assert.Equal(
-                "the signer of the sealer's key",
+                "the agent of the sealer's key",
                 (await FinalityJudge.Ask(network[0], "status", ApiJson.Default.StatusFacts))?.Miners?.SingleOrDefault()?.WaitsFor));
             if (sealers == 1) Assert.Null(await network.BlockOf(0, during));
             else await network.AwaitFinal(network.All, during);
@@ -115,7 +115,7 @@ public sealed class SignerOutageTests : IAsyncLifetime
         var settings = network.SettingsOf(0);
         string[] access = [$"--Bloom:Http:Token={NodeProcess.Token}", $"--Bloom:Cluster:LocalApprovals={isLocal}"];
         network[0] = await HostedNode.Start(settings with { More = [.. settings.More, .. access] });
-        await network.AwaitReason(0, "the signer of the node's key is unavailable");
+        await network.AwaitReason(0, "the agent of the node's key is unavailable");
         Assert.DoesNotContain(_agent.Socket, (await Bloom.RunAt(network[0].Ports.HttpEndpoint, token: null, "status")).Line);
         await Eventually.Passes(async () => Assert.Contains(_agent.Socket, (await Bloom.Run(network[0], "status")).Line));
         await Eventually.Passes(() => Propose(HttpStatusCode.ServiceUnavailable, "the approval can be repeated"));

@@ -7,11 +7,11 @@ using static BloomCoin.Chain.Finality.VoteKind;
 
 namespace BloomCoin.Ledger.Tests.Votes;
 
-/// <summary>The node is the sealer a, whose external signer gives wrong signatures until the test repairs it.</summary>
+/// <summary>The node is the sealer a, whose key agent gives wrong signatures until the test repairs it.</summary>
 [Trait("Needs", "Time")]
-public sealed class FailingSignerTests
+public sealed class FailingAgentTests
 {
-    private ExternalSigner _signer = null!;
+    private KeyAgent _agent = null!;
     private bool _isRepaired;
     private int _requests;
 
@@ -49,7 +49,7 @@ public sealed class FailingSignerTests
     {
         await using var node = await Start();
         var amendment = node.Propose(new NetworkChange { FeeRate = 2 }, "b").Amendment;
-        Assert.Equal(ApprovalReport.SignerDown, await node.Amending.Approve(amendment));
+        Assert.Equal(ApprovalReport.AgentDown, await node.Amending.Approve(amendment));
         Assert.Empty(node.Amending.GetView().Open);
         await Repair(node);
         Assert.Equal(node.Keys("a"), (await node.Amending.Approve(amendment)).Proposal!.Keys);
@@ -70,7 +70,7 @@ public sealed class FailingSignerTests
     private async Task<VotingScene> Start()
     {
         var node = await VotingScene.Start();
-        node.OpenKey = key => new PrivateKey(key.Address, _signer = new(key.Address, message => Sign(key, message)) { FailsFast = true });
+        node.OpenKey = key => new PrivateKey(key.Address, _agent = new(key.Address, message => Sign(key, message)) { FailsFast = true });
         await node.Restart();
         return node;
     }
@@ -84,7 +84,7 @@ public sealed class FailingSignerTests
     private Task Repair(VotingScene node)
     {
         _isRepaired = true;
-        Assert.Null(_signer.Probe());
+        Assert.Null(_agent.Probe());
         return node.Writer.Settle();
     }
 }

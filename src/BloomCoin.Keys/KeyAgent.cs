@@ -5,7 +5,7 @@ namespace BloomCoin.Keys;
 /// <summary>Gets the signatures of a key that is outside this process, and verifies each signature. Thread-safe.</summary>
 /// <param name="address">The public key.</param>
 /// <param name="sign">Asks the holder of the private key.</param>
-internal sealed class ExternalSigner(Hash256 address, Func<byte[], byte[]> sign)
+internal sealed class KeyAgent(Hash256 address, Func<byte[], byte[]> sign)
 {
     /// <summary>The least time between two probes of a node.</summary>
     public static readonly TimeSpan ProbePeriod = TimeSpan.FromSeconds(1);
@@ -15,12 +15,12 @@ internal sealed class ExternalSigner(Hash256 address, Func<byte[], byte[]> sign)
 
     private volatile string? _fault;
 
-    /// <summary>The SSH agent that signs; null for another signer.</summary>
-    public SshAgent? Agent { get; init; }
+    /// <summary>The SSH agent that signs; null for a key service.</summary>
+    public SshAgent? Ssh { get; init; }
 
     /// <summary>
     /// Whether calls fail at once after a failure, until a probe succeeds. A node signs under the lock of its chain, so a node must not
-    /// wait for a silent signer at every step.
+    /// wait for a silent agent at every step.
     /// </summary>
     public bool FailsFast { get; init; }
 
@@ -28,9 +28,9 @@ internal sealed class ExternalSigner(Hash256 address, Func<byte[], byte[]> sign)
     public string? Fault => _fault;
 
     /// <summary>False while signatures succeed: a probe would then show nothing new, and would delay a vote.</summary>
-    public bool NeedsProbe => _fault is not null || Agent?.IsIdle != false;
+    public bool NeedsProbe => _fault is not null || Ssh?.IsIdle != false;
 
-    /// <exception cref="SignerException">The signer has given no valid signature.</exception>
+    /// <exception cref="SignerException">The agent has given no valid signature.</exception>
     public byte[] Sign(ReadOnlySpan<byte> message) =>
         FailsFast && _fault is { } fault ? throw new SignerException(fault) : Request(message);
 
@@ -52,11 +52,11 @@ internal sealed class ExternalSigner(Hash256 address, Func<byte[], byte[]> sign)
     {
         try
         {
-            // Both arrays are copies, so the signer cannot change what is verified.
+            // Both arrays are copies, so the agent cannot change what is verified.
             byte[] signature = [.. sign(message.ToArray()) ?? []];
             return SignatureCheck.Verifies(address, message, signature)
                 ? signature
-                : throw new SignerException($"the signer's answer is not a valid signature of the key {address}");
+                : throw new SignerException($"the agent's answer is not a valid signature of the key {address}");
         }
         catch (Exception failure)
         {

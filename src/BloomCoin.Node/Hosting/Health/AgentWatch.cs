@@ -9,44 +9,44 @@ namespace BloomCoin.Node.Hosting;
 /// <remarks>
 /// Only a probe ends an outage. The chain takes a step every second, so the sealer then votes without waiting for a block.
 /// </remarks>
-internal sealed class SignerWatch : BackgroundService
+internal sealed class AgentWatch : BackgroundService
 {
     /// <summary>The socket of deploy/package/bloomcoin-agent.service.</summary>
     private const string PackagedSocket = "/run/bloomcoin/agent.sock";
 
-    private readonly ExternalSigner[] _signers;
+    private readonly KeyAgent[] _agents;
     private readonly SiloConditions _conditions;
     private readonly TimeProvider _time;
 
-    public SignerWatch(NodeKey keys, SiloConditions conditions, IMeterFactory meters, TimeProvider time)
+    public AgentWatch(NodeKey keys, SiloConditions conditions, IMeterFactory meters, TimeProvider time)
     {
         (_conditions, _time) = (conditions, time);
-        _signers = [.. new[] { keys.Sealer?.Signer, keys.Key?.Signer }.OfType<ExternalSigner>()];
+        _agents = [.. new[] { keys.Sealer?.Agent, keys.Key?.Agent }.OfType<KeyAgent>()];
         meters.CreateBloomMeter().CreateObservableGauge("bloom.signer.duration", ReadSeconds, "s",
-            "Time that the agent of the silo's key took for the last signature; 0 without an external signer.");
+            "Time that the agent of the silo's key took for the last signature; 0 without a key agent.");
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        if (_signers.Length == 0) return;
+        if (_agents.Length == 0) return;
         ThreadPoolWidth.StayWide();   // each signature would block the only worker
-        using var timer = new PeriodicTimer(ExternalSigner.ProbePeriod, _time);
+        using var timer = new PeriodicTimer(KeyAgent.ProbePeriod, _time);
 
         // Each check has a thread of its own, because a silent agent would occupy a thread of the pool all the time.
         do await Task.Factory.StartNew(Check, stoppingToken, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         while (await timer.WaitForNextTickAsync(stoppingToken));
     }
 
-    private double ReadSeconds() => _signers.Max(signer => signer.Agent?.Duration.TotalSeconds) ?? 0;
+    private double ReadSeconds() => _agents.Max(agent => agent.Ssh?.Duration.TotalSeconds) ?? 0;
 
     private void Check()
     {
         string? text = null;
-        foreach (var signer in Array.FindAll(_signers, signer => signer.NeedsProbe))
+        foreach (var agent in Array.FindAll(_agents, agent => agent.NeedsProbe))
         {
             // A failure since the last probe counts too. Otherwise nobody would learn of an agent that signs only the probes.
-            var earlier = signer.Fault;
-            if ((signer.Probe() ?? earlier) is { } fault) text ??= $"the node cannot sign: {fault}. {Advise(signer.Agent!.Path, fault)}";
+            var earlier = agent.Fault;
+            if ((agent.Probe() ?? earlier) is { } fault) text ??= $"the node cannot sign: {fault}. {Advise(agent.Ssh!.Path, fault)}";
         }
 
         _conditions.Report(ConditionKind.SignerUnavailable, text);
