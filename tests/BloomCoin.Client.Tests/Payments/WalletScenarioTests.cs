@@ -3,6 +3,7 @@ using System.Text.Json;
 using BloomCoin.Abstractions;
 using BloomCoin.Api;
 using BloomCoin.Chain;
+using BloomCoin.Client.Facts;
 using BloomCoin.Client.Tests.Fakes;
 using BloomCoin.Keys;
 using BloomCoin.Testing;
