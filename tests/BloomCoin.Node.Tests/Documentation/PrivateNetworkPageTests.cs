@@ -17,6 +17,7 @@ namespace BloomCoin.Node.Tests.Documentation;
 public sealed class PrivateNetworkPageTests : IAsyncDisposable
 {
     private static readonly string Section = ReadSection("own-network.md", "A private network");
+    private static readonly string OnServers = ReadSection("own-network.md", "On servers");
     private static readonly string KeySection = ReadSection("recovery.md", "When a key is lost or stolen");
 
     private readonly DirectoryInfo _folder = StoreFolder.Create("bloom-private-");
@@ -35,13 +36,13 @@ public sealed class PrivateNetworkPageTests : IAsyncDisposable
         (_values["ADDRESS"], _values["203.0.113.1"]) = ($"{payee.Address}", first.Host.Address);
         foreach (var server in all)
         {
-            _values[server.Name] = CommandTests.WordsOf(await Follow(server, "bloom keygen"))[1];
-            File.Copy(Path.Combine(server.Home, "node.key"), Path.Combine(server.Etc, "node.key"));
+            _values[server.Name] = CommandTests.WordsOf(await Follow(server, "bloom keygen", OnServers))[1];
+            File.Copy(Path.Combine(server.Home, "sealer.key"), Path.Combine(server.Etc, server == auditor ? "node.key" : "sealer.key"));
         }
 
         await Follow(first, "bloom network new");
         Distribute(first, all);
-        foreach (var server in all) await Start(server, settings: server == auditor ? 2 : 1);
+        foreach (var server in all) await Start(server, server == auditor ? Section : OnServers);
         await Eventually.True("the sealers know each other", async () =>
             (await Bloom(second, "peers", "--json")).Lines.Contains(_values["FIRST"], StringComparison.Ordinal));
         await Follow(first, "bloom pay");
@@ -73,10 +74,10 @@ public sealed class PrivateNetworkPageTests : IAsyncDisposable
 
         (_values["OLD"], _values["NEW"]) = (_values["SECOND"], CommandTests.WordsOf(await Follow(second, "bloom keygen", KeySection))[1]);
         await Approve(first, await Follow(second, "bloom network propose", KeySection, "--yes"), "--yes");
-        File.Copy(Path.Combine(second.Home, "new.key"), Path.Combine(second.Etc, "node.key"), overwrite: true);
+        File.Copy(Path.Combine(second.Home, "new.key"), Path.Combine(second.Etc, "sealer.key"), overwrite: true);
         await _nodes[1].DisposeAsync();
         _nodes.RemoveAt(1);
-        await Start(second, settings: 1);
+        await Start(second, OnServers);
 
         await end.CancelAsync();
         var paid = 1 + await paying;
@@ -146,11 +147,12 @@ public sealed class PrivateNetworkPageTests : IAsyncDisposable
         return new Server(name, _lab!.Add(), home.FullName, home.CreateSubdirectory("etc").FullName);
     }
 
-    /// <summary>Starts a node with the first or the second block of settings, as the package's service does.</summary>
-    private async Task Start(Server server, int settings)
+    /// <summary>Starts a node with the settings of a section, as the package's service does.</summary>
+    private async Task Start(Server server, string section)
     {
         var file = Path.Combine(server.Etc, "settings.json");
-        await File.WriteAllTextAsync(file, Fill(Section.Split("```json")[settings].Split("```")[0])
+        await File.WriteAllTextAsync(file, Fill(section.Split("```json")[1].Split("```")[0])
+            .Replace($"{_values["203.0.113.1"]}:", $"{server.Host.Address}:", StringComparison.Ordinal)
             .Replace("/etc/bloomcoin", server.Etc, StringComparison.Ordinal)
             .Replace("/var/lib/bloomcoin", Path.Combine(server.Home, "data"), StringComparison.Ordinal));
         _nodes.Add(ChildProcess.Start("BloomCoin.Node", [], server.Home, server.Host.Under, [server.Token, ("BLOOM_SETTINGS", file)]));

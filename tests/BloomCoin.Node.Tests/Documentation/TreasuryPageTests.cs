@@ -13,8 +13,9 @@ using Microsoft.Extensions.DependencyInjection;
 namespace BloomCoin.Node.Tests.Documentation;
 
 /// <summary>
-/// Runs every command of docs/treasury.md in its order, on four nodes with the page's settings. The test replaces only the placeholders,
-/// the servers' addresses and the folders. The comments say what a command "prints" or "shows", or that it "fails".
+/// Runs every command of docs/treasury.md in its order, and replaces keys as docs/keys.md says. The four nodes have the settings of
+/// docs/own-network.md. The test replaces only the placeholders, the servers' addresses and the folders. The comments say what a command
+/// "prints" or "shows", or that it "fails".
 /// </summary>
 [Trait("Needs", "Time")]
 public sealed partial class TreasuryPageTests : IAsyncDisposable
@@ -22,7 +23,7 @@ public sealed partial class TreasuryPageTests : IAsyncDisposable
     private const int Sealers = 4;
     private const decimal AllCoins = 90_000_000;
     private const string Issuing = "Issue coins", Correcting = "Cancel or correct a statement";
-    private const string Replacing = "A treasurer's key is lost or stolen", Repaired = "After a repair of the network";
+    private const string Replacing = "One of several signers", Repaired = "After a repair of the network";
 
     private readonly DirectoryInfo _folder = StoreFolder.Create("bloom-treasury-");
     private readonly string _machines = $"127.{RandomNumberGenerator.GetInt32(1, 255)}.{RandomNumberGenerator.GetInt32(1, 255)}.";
@@ -38,7 +39,12 @@ public sealed partial class TreasuryPageTests : IAsyncDisposable
     /// <summary>The number of the last statement. The page issues the first one, and cancels the second.</summary>
     private int _statement = 2;
 
-    public TreasuryPageTests() => _page = Read("treasury.md");
+    public TreasuryPageTests()
+    {
+        _page = Read("treasury.md");
+        foreach (var heading in (string[])[Replacing, "The only key of an address"])
+            _page.Insert(_page.IndexOf(Repaired), heading, Read("keys.md")[heading]);
+    }
 
     [GeneratedRegex(@"^```(?<kind>bash|json|csv)\n(?<text>.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline, Timeout.Infinite)]
     private static partial Regex Block { get; }
@@ -46,7 +52,7 @@ public sealed partial class TreasuryPageTests : IAsyncDisposable
     [GeneratedRegex(@"^(address|allocation) +(?<value>\w{64})", RegexOptions.Multiline | RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Printed { get; }
 
-    private List<(string Kind, string Text)> SetUp => _page["Create the network"];
+    private List<(string Kind, string Text)> OnServers => Read("own-network.md")["On servers"];
 
     /// <summary>The sections with commands for the running network.</summary>
     private IEnumerable<KeyValuePair<string, List<(string Kind, string Text)>>> Work =>
@@ -102,12 +108,18 @@ public sealed partial class TreasuryPageTests : IAsyncDisposable
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "only Linux has a whole network of loopback addresses");
         for (var number = 1; number <= Sealers; number++) await CreateSealerKey(number);
-        await Follow(SetUp.Skip(1));
+        await Follow(_page["Create the network"]);
         Assert.Equal(["network.json"], _folder.GetFiles("euro/*").Select(file => file.Name));
+        _folder.CreateSubdirectory("etc");
+        File.Copy(Path.Combine(_folder.FullName, "euro", "network.json"), NodesDefinition);
+        for (var number = 1; number <= Sealers; number++) await Start(number);
+        var chain = _nodes[0].Host.Application.Services.GetRequiredService<IGrainFactory>().GetGrain<IChainGrain>(0);
+        await Eventually.True("the first sealer has met the others", async () => !(await chain.GetEnd()).IsSealingHeld);
+        await Eventually.Passes(() => Follow("bloom balance RESERVE"));   // which fails while the node is not current
     }
 
     private Task CreateSealerKey(int number) =>
-        Follow($"{SetUp[0].Text.Split('\n')[0]} # prints SEALER{number}", _folder.CreateSubdirectory($"{number}").FullName);
+        Follow($"{OnServers[0].Text.Split('\n')[1]} # prints SEALER{number}", _folder.CreateSubdirectory($"{number}").FullName);
 
     /// <summary>Follows the page's section for the next statement, with that statement's number and transfers.</summary>
     private Task IssueNextStatement(int rows)
@@ -185,7 +197,7 @@ public sealed partial class TreasuryPageTests : IAsyncDisposable
 
     private async Task Start(int number)
     {
-        var file = SetUp.Find(block => block.Kind == "json").Text
+        var file = OnServers.Find(block => block.Kind == "json").Text
             .Replace($"{_machines}1:", $"{_machines}{number}:", StringComparison.Ordinal)
             .Replace("0.0.0.0", $"{_machines}{number}", StringComparison.Ordinal)
             .Replace("/etc/bloomcoin/sealer.key", $"{_folder}/{number}/sealer.key", StringComparison.Ordinal)
@@ -214,13 +226,6 @@ public sealed partial class TreasuryPageTests : IAsyncDisposable
         {
             if (kind == "csv") await File.WriteAllTextAsync(Path.Combine(_folder.FullName, $"statement-{statement}.csv"), Fill(text));
             foreach (var line in kind == "bash" ? text.Split('\n') : []) await Follow(line);
-            if (kind != "json") continue;
-            _folder.CreateSubdirectory("etc");
-            File.Copy(Path.Combine(_folder.FullName, "euro", "network.json"), NodesDefinition);
-            for (var number = 1; number <= Sealers; number++) await Start(number);
-            var chain = _nodes[0].Host.Application.Services.GetRequiredService<IGrainFactory>().GetGrain<IChainGrain>(0);
-            await Eventually.True("the first sealer has met the others", async () => !(await chain.GetEnd()).IsSealingHeld);
-            await Eventually.Passes(() => Follow("bloom balance RESERVE"));   // which fails while the node is not current
         }
     }
 
