@@ -198,6 +198,10 @@ public sealed record HistoryFacts(
     /// <summary>The signers that it sets for the address; null if it sets none.</summary>
     [JsonPropertyName("signers")]
     public SignersFacts? Signers { get; init; }
+
+    /// <summary>True if it cancels an order of the address; otherwise null.</summary>
+    [JsonPropertyName("cancels")]
+    public bool? Cancels { get; init; }
 }
 
 /// <summary>One payment of a transaction in a history.</summary>

@@ -26,6 +26,12 @@ public readonly record struct Mark(UInt128 Name, UInt128 Digest)
         return new Mark(ReadHalf(bytes), ReadHalf(bytes[HalfLength..]));
     }
 
+    /// <summary>Returns whether a transaction cancels an order of its payer: the digest in its mark is zero (spec/payments 4).</summary>
+    public static bool Cancels(Transaction transaction) => !transaction.CreatesCoins && Cancels(transaction.Outputs);
+
+    /// <summary>Returns the same for the outputs of a transaction that is no coinbase.</summary>
+    public static bool Cancels(IReadOnlyList<TransactionOutput> outputs) => Of(outputs)?.Digest == UInt128.Zero;
+
     /// <summary>Reads a name or a digest from the first 16 bytes, as of a hash.</summary>
     public static UInt128 ReadHalf(ReadOnlySpan<byte> bytes) => BinaryPrimitives.ReadUInt128BigEndian(bytes);
 

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Http.Json;
@@ -194,6 +195,25 @@ public sealed class NodeApi : IDisposable
     public IAsyncEnumerable<PaymentEventFacts> FollowPayments(
         Hash256 address, string? after = null, CancellationToken cancellation = default) =>
         new HttpWalletNode(this).Follow(address, after, cancellation);
+
+    /// <summary>Reads all final payments of the network, oldest first (docs/books.md). Each given limit narrows the range.</summary>
+    /// <remarks>
+    /// The last row has the kind <see cref="PaymentRow.End"/>. Commit the rows only with that row, and continue after its height, at any
+    /// node. A cut answer, and a node that lacks the end of the range, cause a <see cref="NodeException"/> instead of that row.
+    /// </remarks>
+    /// <param name="after">The height before the first block.</param>
+    /// <param name="through">The height of the last block.</param>
+    /// <param name="from">The first moment.</param>
+    /// <param name="to">The last moment.</param>
+    /// <param name="cancellation">Ends the enumeration.</param>
+    public IAsyncEnumerable<PaymentRow> ReadPayments(
+        int? after = null, int? through = null, DateTimeOffset? from = null, DateTimeOffset? to = null,
+        CancellationToken cancellation = default)
+    {
+        return new PaymentTableReader(Reader, after, through, Text(from), Text(to)).Read(cancellation).Select(one => one.Row);
+
+        static string? Text(DateTimeOffset? time) => time?.ToString("O", CultureInfo.InvariantCulture);
+    }
 
     public async Task Delete(string path, CancellationToken cancellation)
     {

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Web;
@@ -57,6 +58,7 @@ internal sealed class NodeServer : IDisposable
         // The clock stands still, so that no service queries the node by itself: only the requests of a test do.
         builder.Services.AddSingleton<TimeProvider>(new FakeTimeProvider(TimeProvider.System.GetUtcNow()));
         builder.Services.AddSingleton(network ?? ChainParameters.Devnet).AddSingleton(node);
+        builder.Services.AddSingleton(node as IStoredChain ?? new NoStore());
         if (node is ISealerClient sealer) builder.Services.AddSingleton(sealer);
         var web = new WebSettings(
             IsLoopback: true, token, [.. (trustedProxies ?? []).Select(proxy => IPNetwork.Parse(proxy))], hasDashboard, requestsPerSecond);
@@ -81,6 +83,18 @@ internal sealed class NodeServer : IDisposable
     }
 
     public void Dispose() => ((IDisposable)_application).Dispose();
+
+    private sealed class NoStore : IStoredChain
+    {
+        public Task<IReadOnlyList<Block>> ReadBlocks(int start, int count, int maxBytes, CancellationToken cancellation) =>
+            throw new NotSupportedException();
+
+        public Task<TransactionOutput?[]> ReadOutputs(IReadOnlyList<OutPoint> outputs, CancellationToken cancellation) =>
+            throw new NotSupportedException();
+
+        public Task<IReadOnlyDictionary<Hash256, SignerChange>> FindSigners(
+            IEnumerable<Hash256> addresses, int height, CancellationToken cancellation) => throw new NotSupportedException();
+    }
 
     private sealed class Lines : ILoggerProvider, ILogger
     {

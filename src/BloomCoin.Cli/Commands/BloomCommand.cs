@@ -22,7 +22,7 @@ public static class BloomCommand
         Signers:  rekey, signers, sign, submit
         Monitor:  watch, top, events
         Peers:    peers, peer, connect, disconnect, scores, bans, ban, unban
-        Blocks:   import, export, backup
+        Blocks:   import, export, backup, payments
         Networks: network, nodes, forget, lost, resume
         Shell:    completion
 
@@ -82,6 +82,7 @@ public static class BloomCommand
             ImportCommand.Create(context, node),
             ExportCommand.Create(context, node),
             BackupCommand.Create(context, node),
+            PaymentsCommand.Create(context, node),
             NodesCommand.Create(context, node),
             ForgetCommand.Create(context, node),
             LostCommand.Create(context, node),

@@ -240,7 +240,10 @@ internal static class TransactionConversion
                 inputs,
                 outputs,
                 transaction.LockTime,
-                isComplete && paid >= received ? (ulong)(paid - received) : null);
+                isComplete && paid >= received ? (ulong)(paid - received) : null)
+            {
+                Cancels = Mark.Cancels(transaction) ? true : null,
+            };
         }
     }
 

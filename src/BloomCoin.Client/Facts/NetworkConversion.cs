@@ -5,7 +5,7 @@ using BloomCoin.Chain.Finality;
 namespace BloomCoin.Client.Facts;
 
 /// <summary>Converts network definitions. bloom compiles this file too, because a reference to the library would bring Orleans.</summary>
-public static class NetworkConversion
+internal static class NetworkConversion
 {
     extension(NetworkFacts)
     {

@@ -25,7 +25,7 @@ internal sealed record AnswerType(string Name, params string[] MediaTypes)
         ["" or "." or ".." or "http:" or "https:", ..] => Any,
         [.., "raw"] or ["backup"] => Bytes,
         ["events"] or ["merges"] or ["addresses", _, "payments"] => Events,
-        [.., "statement.csv" or "history.csv"] => Table,
+        [.., "statement.csv" or "history.csv" or "payments.csv"] => Table,
         ["payment-request", "qr"] => new("image", "image/svg+xml"),
         _ => Json,
     };

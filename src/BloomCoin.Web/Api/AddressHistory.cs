@@ -53,6 +53,7 @@ internal static class AddressHistory
         var address = owner.ToString();
         Hash256[] txids = [.. rows.Where(row => row.Place.Position > 0).Select(row => row.Txid)];
         var outputs = await PaidOutputs.Read(node, txids, SpentOutputs.MaxInAll, cancellation);
+        var cancellations = await FindCancellations(node, owner, rows, outputs, cancellation);
         return [.. rows.TakeWhile((row, index) => index == 0 || row.Place.Position == 0 || outputs.Contains(row.Txid)).Select(Convert)];
 
         HistoryFacts Convert(AddressPayment row)
@@ -65,6 +66,7 @@ internal static class AddressHistory
                     AndOthers = row.HasOthers ? true : null,
                     Final = row.Place.Height <= final,
                     Signers = SignersFacts.Of(row.Signers, row.Place.Height),
+                    Cancels = cancellations.Contains(row.Txid) ? true : null,
                 };
             TransactionOutput[] own = [.. outputs[row.Txid]];
             return own.Length == 0 ? facts : facts.WithPayments(address, TransactionConversion.Convert(own, payers: []));
@@ -86,6 +88,18 @@ internal static class AddressHistory
         }
 
         return row with { References = references, Payments = payments, Fee = isPayer && row.Sent >= total ? row.Sent - total : null };
+    }
+
+    /// <summary>Returns the rows that cancel an order of the address. Only the claim shows that the order is not another payer's.</summary>
+    private static async Task<HashSet<Hash256>> FindCancellations(
+        IBloomClient node, Hash256 owner, AddressPayment[] rows, ILookup<Hash256, TransactionOutput> outputs, CancellationToken end)
+    {
+        var names = rows.Where(row => row.Sent > 0).Select(row => outputs[row.Txid].Take(2).ToList()).Where(Mark.Cancels)
+            .Select(marked => Mark.Of(marked)!.Value.Name);
+        var found = new HashSet<Hash256>();
+        foreach (var some in names.Chunk(Mark.MaxLookedUp))
+            found.UnionWith((await node.Ledger.FindClaims(owner, some, end)).Where(claim => claim.Digest == 0).Select(claim => claim.Txid));
+        return found;
     }
 
     /// <summary>Returns the transactions of an address in the blocks above a height; in all blocks without one.</summary>

@@ -33,6 +33,7 @@ internal static class ApiRoutes
         SegmentRoute.Map(api);
         TransactionRoutes.Map(api);
         MempoolRoutes.Map(api);
+        PaymentTable.Map(api);
         AddressRoutes.Map(api);
         HistoryTable.Map(api);
         PayeeRoutes.Map(api);

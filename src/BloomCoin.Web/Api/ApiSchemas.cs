@@ -64,7 +64,7 @@ internal static class ApiSchemas
             if (parameter.Schema is not OpenApiSchema schema) continue;
             var place = (operation.OperationId, parameter.Name);
             if (place is ("listPeers", "sort")) schema.Type = JsonSchemaType.String | JsonSchemaType.Integer;
-            if (place is ("exportStatement" or "exportHistory", "from" or "to")) schema.Format = "date";
+            if (place is ("exportStatement" or "exportHistory" or "exportPayments", "from" or "to")) schema.Format = "date";
         }
     }
 

@@ -46,6 +46,7 @@ internal static class BlockRoutes
         [Description("The number of transactions to skip."), Range(0, int.MaxValue)] int? skip,
         [Description("The number of transactions to return."), Range(1, MaxTransactions)] int? limit,
         HttpContext context,
+        TransactionSigners signers,
         CancellationToken cancellation)
     {
         if (!BlockName.TryParse(block, out var name)) return Problem.Malformed(InvalidBlock(block));
@@ -54,14 +55,18 @@ internal static class BlockRoutes
         // The block never changes, but the answer also contains its branch and its confirmations, which may change.
         var tag = string.Create(CultureInfo.InvariantCulture, $"{found.Hash}-{(found.OnBestChain ? "best" : "side")}-{found.Confirmations?.Sealers}");
         if (found.Confirmations?.Quorum is { } quorum) tag += FormattableString.Invariant($"-{quorum}-{found.Confirmations.Total}");
-        return Unchanged.IsKnown(context, tag, isImmutable: false) ? TypedResults.StatusCode(304) : TypedResults.Ok(await Describe(node, found, skip ?? 0, limit ?? MaxTransactions, cancellation));
+        return Unchanged.IsKnown(context, tag, isImmutable: false)
+            ? TypedResults.StatusCode(304)
+            : TypedResults.Ok(await Describe(node, signers, found, skip ?? 0, limit ?? MaxTransactions, cancellation));
     }
 
-    private static async Task<BlockFacts> Describe(IBloomClient node, FoundBlock found, int skip, int limit, CancellationToken cancellation)
+    private static async Task<BlockFacts> Describe(
+        IBloomClient node, TransactionSigners signers, FoundBlock found, int skip, int limit, CancellationToken cancellation)
     {
         var block = found.Parse();
         var transactions = found.ReadTransactions(block);
         var page = await SpentOutputs.Describe(node, [.. transactions.Skip(skip).Take(limit)], cancellation);
+        if (found.OnBestChain) page = await signers.AddTo([.. transactions.Skip(skip).Zip(page)], found.Height, cancellation);
         var end = skip + page.Count;
         var previous = found is { OnBestChain: true, Height: > 0 } ? await node.Chain.GetHeaders(found.Height - 1, 1, cancellation) : null;
         return BlockFacts.Of(found, block, page) with

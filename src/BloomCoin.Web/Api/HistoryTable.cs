@@ -15,7 +15,7 @@ namespace BloomCoin.Web.Api;
 /// </summary>
 internal static partial class HistoryTable
 {
-    private const string Type = "text/csv";
+    public const string Type = "text/csv";
 
     /// <summary>The last line on request, and the header that promises it. A proxy can end a table after any row.</summary>
     private const string EndLine = "end", EndHeader = "Bloom-End";
@@ -40,10 +40,8 @@ internal static partial class HistoryTable
                 [Description("An Ed25519 public key, 64 hexadecimal digits.")] string address,
                 [Description("Write decimal commas, and semicolons between the cells, as spreadsheets in many countries expect.")]
                 bool? comma,
-                [Description("The first day in UTC, such as 2026-03-01, or the first minute or second, such as 2026-01-01T00:00:00+01:00.")]
-                string? from,
-                [Description("The last day in UTC, such as 2026-03-31, or the last minute or second, such as 2026-12-31T23:59:59+01:00.")]
-                string? to,
+                [Description(StatementPeriod.FromText)] string? from,
+                [Description(StatementPeriod.ToText)] string? to,
                 [Description("Add the line \"end\" after the last row, which shows a program that the table is whole.")] bool? end) =>
                 Get(form, node, mempool, context, address, comma == true, StatementPeriod.Parse(from, to), end == true))
             .WithDescription("In UTF-8, newest first, with times in UTC. Each row has the balance after it.")
@@ -150,13 +148,14 @@ internal static partial class HistoryTable
     }
 
     private static List<Line> ListTransaction(HistoryFacts row) =>
-        [new([SourceOf(row) ?? OtherOf(row), TextCell(string.Join(" / ", row.References ?? []))], ChangeOf(row))];
+        [new([SourceOf(row) ?? OtherOrAct(row), TextCell(string.Join(" / ", row.References ?? []))], ChangeOf(row))];
 
     private static List<Line> ListPayments(HistoryFacts row)
     {
         var lines = (row.Payments ?? []).Select(payment => row.Sent > 0
             ? Of("paid", payment.To, payment.Reference, -(Int128)payment.Amount)
             : Of("received", OtherOf(row), payment.Reference, payment.Amount)).ToList();
+        lines.AddRange(ActsOf(row).Select(act => Of(act, "", null, 0)));
         if (row.Fee is { } fee && (fee > 0 || lines.Count == 0)) lines.Add(Of("fee", "", null, -(Int128)fee));
 
         // What is left has no payment: a reward, or the share of other addresses that paid the transaction too.
@@ -169,6 +168,15 @@ internal static partial class HistoryTable
     }
 
     private static string? SourceOf(HistoryFacts row) => row.Coinbase ? "reward" : row.Height == 0 ? "allocation" : null;
+
+    /// <summary>Returns what a transaction of the address does besides moving coins.</summary>
+    private static IEnumerable<string> ActsOf(HistoryFacts row)
+    {
+        if (row.Signers is not null) yield return PaymentRows.Signers;
+        if (row.Cancels == true) yield return PaymentRows.Cancelled;
+    }
+
+    private static string OtherOrAct(HistoryFacts row) => string.Join(" / ", ActsOf(row).Prepend(OtherOf(row)).Where(part => part != ""));
 
     private static string OtherOf(HistoryFacts row) => row.AndOthers == true ? $"{row.Other} and others" : row.Other ?? "";
 

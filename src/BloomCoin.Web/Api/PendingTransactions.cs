@@ -107,6 +107,7 @@ internal sealed record PendingTransaction(Hash256 Txid, TransactionFacts Facts, 
             Other = others.FirstOrDefault(),
             AndOthers = others.Length > 1 ? true : null,
             Signers = Signers is not null && Facts.Inputs[0].Address == address ? SignersFacts.Of(Signers) : null,
+            Cancels = Facts.Inputs[0].Address == address ? Facts.Cancels : null,
         }.WithPayments(address, Facts.Outputs);
     }
 }

@@ -11,6 +11,11 @@ internal sealed record StatementPeriod(DateTimeOffset First, DateTimeOffset Last
     public const string Form = "from and to must be days such as 2026-03-31, or times with an offset such as 2026-12-31T23:59:59+01:00, "
         + "and from must not be after to";
 
+    /// <summary>The descriptions of the parameters from and to.</summary>
+    public const string
+        FromText = "The first day in UTC, such as 2026-03-01, or the first minute or second, such as 2026-01-01T00:00:00+01:00.",
+        ToText = "The last day in UTC, such as 2026-03-31, or the last minute or second, such as 2026-12-31T23:59:59+01:00.";
+
     /// <summary>The accepted forms, and how long the time lasts that each names. A block's time is a whole second.</summary>
     private static readonly (string Format, long Ticks)[] Forms =
     [
@@ -31,26 +36,35 @@ internal sealed record StatementPeriod(DateTimeOffset First, DateTimeOffset Last
 
     public bool BeginsAfter(AddressPayment row) => DateTimeOffset.FromUnixTimeSeconds(row.Timestamp) < First;
 
-    /// <summary>Returns the first place of the chain after the period; null if there is none. Timestamps rise with the height.</summary>
-    public async Task<TransactionPlace?> FindEnd(IChainClient chain, int tip, CancellationToken cancellation)
-    {
-        if (Last == DateTimeOffset.MaxValue) return null;
-        var (inside, after) = (-1, tip + 1);
-        while (after - inside > 1)
-        {
-            var middle = inside + ((after - inside) / 2);
-            if (await FindTime(chain, middle, cancellation) <= Last) inside = middle;
-            else after = middle;
-        }
+    /// <summary>Returns the height of the first block that is not before the period; the one after the tip if there is none.</summary>
+    public async Task<int> FindStart(IChainClient chain, int tip, CancellationToken cancellation) =>
+        First <= DateTimeOffset.UnixEpoch ? 0 : await FindAfter(First.ToUniversalTime().AddTicks(-1), chain, tip, cancellation);
 
-        return after > tip ? null : new TransactionPlace(after, 0);
-    }
+    /// <summary>Returns the first place of the chain after the period; null if there is none.</summary>
+    public async Task<TransactionPlace?> FindEnd(IChainClient chain, int tip, CancellationToken cancellation) =>
+        Last != DateTimeOffset.MaxValue && await FindAfter(Last, chain, tip, cancellation) is var after && after <= tip
+            ? new TransactionPlace(after, 0)
+            : null;
 
     /// <summary>Returns the time of a block; null if the best chain has none at that height.</summary>
     public static async Task<DateTimeOffset?> FindTime(IChainClient chain, int height, CancellationToken cancellation) =>
         await chain.ListBlocks(height, 1, cancellation) is [var block]
             ? DateTimeOffset.FromUnixTimeSeconds(BlockHeader.Read(block.Header).Timestamp)
             : null;
+
+    /// <summary>Returns the first height whose block is later than a time. Timestamps never fall with the height.</summary>
+    private static async Task<int> FindAfter(DateTimeOffset time, IChainClient chain, int tip, CancellationToken cancellation)
+    {
+        var (inside, after) = (-1, tip + 1);
+        while (after - inside > 1)
+        {
+            var middle = inside + ((after - inside) / 2);
+            if (await FindTime(chain, middle, cancellation) <= time) inside = middle;
+            else after = middle;
+        }
+
+        return after;
+    }
 
     /// <summary>Returns all that one end of a period names: a whole day in UTC, or a whole minute or second.</summary>
     private static StatementPeriod? ParseEnd(string text)

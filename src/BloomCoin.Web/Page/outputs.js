@@ -9,7 +9,7 @@ import { Cancelled } from "./marks.js";
  * @property {string} txid
  * @property {number} bytes
  * @property {boolean} [coinbase]
- * @property {{ output: string, amount?: number, address?: string }[]} inputs
+ * @property {{ output: string, amount?: number, address?: string, signer?: string }[]} inputs
  * @property {Output[]} outputs
  * @property {number} [fee]
  */

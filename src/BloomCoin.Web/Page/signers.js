@@ -62,6 +62,6 @@ export function findKeyFault({ address, publicKey = address }, signers) {
 /** @param {Signers} signers */
 export const describeSigners = ({ threshold, keys }) => keys.length === 1 ? "one key" : `${threshold} of ${keys.length} keys`;
 
-/** @param {Signers} signers A key is no link, because paying it would not pay the address. */
+/** @param {Pick<Signers, "keys">} signers A key is no link, because paying it would not pay the address. */
 export const listKeys = ({ keys }, isWhole = false) => make("ul", { className: "plain keys", "aria-label": "Keys" },
   keys.map(format).map(key => make("li", { className: isWhole ? "hash whole" : "hash", title: key }, isWhole ? key : short(key))));

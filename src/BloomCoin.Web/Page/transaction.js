@@ -6,6 +6,7 @@ import { getFromAny, lookUp, progressOf } from "./knowledge.js";
 import { on } from "./live.js";
 import { isCancellation, payeesOf, sumOf } from "./outputs.js";
 import { receiptButton } from "./screen.js";
+import { listKeys } from "./signers.js";
 import { recordOf, transactionCard } from "./transactions.js";
 import { ago, blockLink, bloom, number } from "./values.js";
 
@@ -21,26 +22,30 @@ const Words = {
 
 export async function show(txid) {
   const found = await getFromAny(`transactions/${txid}`), { transaction } = found;
-  const isStart = !transaction.coinbase && transaction.inputs.length === 0;
+  const isStart = !transaction.coinbase && transaction.inputs.length === 0, signedBy = make("div", { id: "signed-by" });
   replace(element("page"), [
     title(isCancellation(transaction) ? "Cancellation of an order"
       : recordOf(transaction) && transaction.outputs.every(output => output.change || output.amount === 0) ? "Record of signers"
       : `${transaction.coinbase ? "Reward" : isStart ? "Allocation" : "Payment"} of ${bloom(sumOf(payeesOf(transaction)))}`),
     make("section", null,
-      stateOf(txid, found),
+      stateOf(txid, found, signedBy),
       transactionCard(transaction, MostSides, false),
       !transaction.coinbase && !isStart && make("p", { className: "note" }, "A payment spends whole amounts that the payer has received. What is left returns as change.")),
     make("section", null, facts([
       ["Transaction id", make("span", { className: "hash whole" }, transaction.txid)],
       ["Time", ago(found.block?.time ?? found.received)],
+      ["Signed by", transaction.inputs.length === 0 ? undefined : signedBy],
       ["Fee", transaction.fee === undefined ? undefined : bloom(transaction.fee), "Goes to the miner of the block."],
       ["Size", `${number(transaction.bytes)} bytes`],
     ])),
   ]);
 }
 
+const keysOf = ({ inputs }) => [...new Set(inputs.map(input => input.signer).filter(Boolean))];
+
 // An element that says whether a transaction is pending, in a block or final. It follows the node until the transaction is final.
-function stateOf(txid, found) {
+// It also fills the list of the keys that have signed, because a block may have the transaction with other signatures.
+function stateOf(txid, found, signedBy) {
   const shown = make("p", { className: "state", role: "status" }), actions = make("div", { className: "actions" });
   let known = { state: progressOf(found), found };
   const update = () => {
@@ -48,6 +53,7 @@ function stateOf(txid, found) {
     shown.className = `state ${isFinal(block) ? "final" : "open"}`;
     replace(shown, !block ? [Words[known.state]]
       : ["In block ", blockLink(block.height), !block.confirmations ? "." : isFinal(block) ? ", final." : ", not final yet."]);
+    if (known.found) replace(signedBy, [listKeys({ keys: keysOf(known.found.transaction) }, true)]);
     if (block?.height > 0 && isFinal(block)) replace(actions, [receiptButton(txid, payeesOf(found.transaction).length)]);
   };
   const follow = async () => {

@@ -12,25 +12,33 @@ namespace BloomCoin.Benchmarks.Serving;
 
 /// <summary>
 /// Asks a node the questions of the API that read the chain, each with its largest page, on a chain of full blocks. The baseline is the
-/// tip, which reads nothing.
+/// tip, which reads nothing. Then reads the table of all payments.
 /// </summary>
-/// <remarks>BLOOM_BENCH_PAYMENTS sets the number of payments, and BLOOM_BENCH_STORE selects SQLite or PostgreSQL.</remarks>
+/// <remarks>
+/// BLOOM_BENCH_PAYMENTS sets the number of payments, and BLOOM_BENCH_BLOCKS that of their blocks. BLOOM_BENCH_STORE selects SQLite or
+/// PostgreSQL, and BLOOM_BENCH_PARTS selects questions or table.
+/// </remarks>
 internal static class QuestionsBenchmark
 {
     private const int BlockTime = 2;
 
     private const string Token = "the token of the benchmark";
 
-    private static readonly int Coins = Sizes.Coins(100_000), PerBlock = Sizes.Payments(10_000), Asked = Sizes.Runs(15);
+    private static readonly int Coins = Sizes.Coins(100_000), FullBlock = Sizes.Payments(10_000), Asked = Sizes.Runs(15);
 
-    private static readonly int Count =
-        Sizes.Payments(int.Parse(Environment.GetEnvironmentVariable("BLOOM_BENCH_PAYMENTS") ?? "1000000", CultureInfo.InvariantCulture));
+    private static readonly int Count = Sizes.Payments(Number("BLOOM_BENCH_PAYMENTS") ?? 1_000_000);
+
+    private static readonly int PerBlock = Math.Clamp((Count / Number("BLOOM_BENCH_BLOCKS")) ?? FullBlock, 1, FullBlock);
+
+    /// <summary>The pause between two readings of the node's memory.</summary>
+    private static readonly TimeSpan MemoryInterval = TimeSpan.FromMilliseconds(100);
 
     public static async Task Run()
     {
         var (folder, only) = (Directory.CreateTempSubdirectory("bloom-bench-"), Environment.GetEnvironmentVariable("BLOOM_BENCH_STORE"));
         using var sealer = PrivateKey.Generate();
-        using var payers = new Payers([sealer], TimeProvider.System.GetUtcNow().AddHours(-1), BlockTime, quorum: 1);
+        var since = TimeProvider.System.GetUtcNow().AddHours(-1).AddSeconds(-BlockTime * (Count / PerBlock));
+        using var payers = new Payers([sealer], since, BlockTime, quorum: 1);
         using var http = new HttpClient { DefaultRequestHeaders = { { "Authorization", $"Bearer {Token}" } } };
         await using var server = PostgreSqlServer.Durable();
         try
@@ -41,23 +49,24 @@ internal static class QuestionsBenchmark
             if (only is null or "SQLite")
             {
                 await Write(await ChainWriter.Open(folder, null));
-                await Ask("SQLite", $"--Bloom:DataDirectory={folder}");
+                await Ask("SQLite", null, $"--Bloom:DataDirectory={folder}");
             }
 
             if (only is not (null or "PostgreSQL")) return;
             var database = await server.CreateDatabase();
             string[] onPostgreSql = ["--Bloom:Storage:Provider=PostgreSql", $"--Bloom:Storage:ConnectionString={database}"];
             await Write(await ChainStorage.OpenPostgreSql(database));
-            await Ask("PostgreSQL", onPostgreSql);
+            await Ask("PostgreSQL", server, onPostgreSql);
 
             async Task Write(ChainStorage opened)
             {
                 await using var storage = opened;
                 await GenesisBlock.Plant(storage.Chain, payers.Network, CancellationToken.None);
-                foreach (var block in blocks) await ChainWriter.WriteAll(storage.Chain, [block], await storage.Chain.ReadTip());
+                foreach (var some in blocks.Chunk(FullBlock / PerBlock))
+                    await ChainWriter.WriteAll(storage.Chain, some, await storage.Chain.ReadTip());
             }
 
-            async Task Ask(string store, params string[] settings)
+            async Task Ask(string store, PostgreSqlServer? inUse, params string[] settings)
             {
                 using var node = await NodeUnderTest.Ready(
                 [
@@ -67,14 +76,49 @@ internal static class QuestionsBenchmark
                 (await http.PostAsync(node.Api("resume"), null)).EnsureSuccessStatusCode().Dispose();   // the store has no vote of the key
                 await Eventually.True("the sealer has made the blocks final", async () =>
                     (await http.GetFromJsonAsync(node.Api("blocks?limit=1"), ApiJson.Default.BlockPage))!.Blocks[0].Confirmations!.Final);
-                Console.WriteLine($"\n| {store}: {Count:n0} payments | ms: median of {Asked} | first | KB |\n|---|---|---|---|");
-                foreach (var (name, route) in Questions(blocks, payers.Address)) await Time(http, name, number => node.Api(route(number)));
+                if (RowFilter.HasPart("questions"))
+                {
+                    Console.WriteLine($"\n| {store}: {Count:n0} payments | ms: median of {Asked} | first | KB |\n|---|---|---|---|");
+                    foreach (var (name, route) in Questions(blocks, payers.Address))
+                        await Time(http, name, number => node.Api(route(number)));
+                }
+
+                if (RowFilter.HasPart("table")) await TimeTable(http, store, node, inUse);
                 await node.Stop();
             }
         }
         finally
         {
             folder.Delete(recursive: true);
+        }
+    }
+
+    private static int? Number(string variable) =>
+        Environment.GetEnvironmentVariable(variable) is { } text ? int.Parse(text, CultureInfo.InvariantCulture) : null;
+
+    /// <summary>Reads the table twice. The first time includes compiling the code.</summary>
+    private static async Task TimeTable(HttpClient http, string store, NodeUnderTest node, PostgreSqlServer? server)
+    {
+        Console.WriteLine($"\n| {store}: the table of {Count:n0} payments, {PerBlock:n0} in a block | rows | processor s: node "
+            + "| PostgreSQL | private MB: before | peak |\n|---|---|---|---|---|---|");
+        foreach (var name in (string[])["first", "again"])
+        {
+            var (ofNode, ofServer, before) = (node.Cpu, await ServerTime(), PrivateMemory.MegabytesOf(node.Process));
+            var (reading, peak) = (CountRows(), before);
+            for (; !reading.IsCompleted; await Task.Delay(MemoryInterval, TimeProvider.System))
+                peak = Math.Max(peak, PrivateMemory.MegabytesOf(node.Process));
+            Console.WriteLine($"| {name} | {await reading:n0} | {(node.Cpu - ofNode).TotalSeconds:0.0} "
+                + $"| {(await ServerTime() - ofServer).TotalSeconds:0.0} | {before:0} | {peak:0} |");
+        }
+
+        async Task<TimeSpan> ServerTime() => server is null ? TimeSpan.Zero : await server.GetProcessorTime();
+
+        async Task<int> CountRows()
+        {
+            using var lines = new StreamReader(await http.GetStreamAsync(node.Api("payments.csv")));
+            var (count, last) = (0, "");
+            for (; await lines.ReadLineAsync() is { } line; count++) last = line;
+            return last.Contains(",end,", StringComparison.Ordinal) ? count - 2 : throw new InvalidDataException("the table is cut");
         }
     }
 

@@ -151,7 +151,7 @@ public sealed class CommandLineTests : IDisposable
         "peers", "peer", "connect", "disconnect",
         "bans", "scores", "ban",
         "unban", "keygen", "balance", "history", "pay", "request", "send", "import", "export", "network", "resume", "lost",
-        "nodes", "forget",
+        "nodes", "forget", "payments",
     ];
 
     [Theory, MemberData(nameof(Verbs))]

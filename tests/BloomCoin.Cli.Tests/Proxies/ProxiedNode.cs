@@ -25,7 +25,7 @@ public sealed class ProxiedNode : IAsyncLifetime
         _definition = new("shop", 1_735_689_600, 5, [Key.Address, TestBlocks.Bob], [], []) { Quorum = 2 };
         _chain = [ChainParameters.Sealed(_definition).Genesis];
         Node = new([_chain[0].Bytes.ToArray()]) { Confirm = _ => new(2, 2), LiveEvents = new ThreeEvents() };
-        Node.History[TestBlocks.Bob] = [];
+        (Node.History[TestBlocks.Bob], Node.Owned[TestBlocks.Alice]) = ([], []);
         for (byte height = 1; height <= 5; height++)
         {
             var payment = TestBlocks.Spend(TestBlocks.Somewhere(height), 500, TestBlocks.Bob);
@@ -33,6 +33,7 @@ public sealed class ProxiedNode : IAsyncLifetime
             var row = new AddressPayment(payment.Id, new(height, 1), 500, 0, _chain[^1].Header.Timestamp) { Balance = 500ul * height };
             Node.History[TestBlocks.Bob].Insert(0, row);
             Node.Own(TestBlocks.Bob, 500, height);
+            Node.Owned[TestBlocks.Alice].Add(new(payment.Inputs[0].Spends, 500, 0, IsCoinbase: false));
         }
 
         var final = new BlockSummary(5, _chain[5].Bytes[..BlockHeader.Length].ToArray(), 0, 0, null, new(2, 2));

@@ -33,7 +33,7 @@ public sealed partial class SpoiledAnswerTests(ProxiedNode node) : IClassFixture
         "order KEY paid", "cancel KEY a",
         "import BLOCKS", "export FILE", "export TORN", "export TORN --overwrite", "backup FILE", "lost a:1 --yes", "resume --yes",
         "network show", "network export", "network proposals", "network propose --fee-rate 5 --yes", "network approve PROPOSAL --yes",
-        "network change NETWORK --reward 1", "nodes", "forget 203.0.113.7", "network begin NETWORK", Pay, Follow,
+        "network change NETWORK --reward 1", "nodes", "forget 203.0.113.7", "network begin NETWORK", "payments FILE", Pay, Follow,
     ];
 
     /// <summary>One use of each way to read an answer: JSON, a stream, a table, a file, and the wallet's.</summary>

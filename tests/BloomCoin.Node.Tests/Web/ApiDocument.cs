@@ -135,7 +135,7 @@ internal sealed class ApiDocument(JsonNode root)
             "link" => $"bloom:{Payee}",
             "amount" => "1.5",
             "reference" => "INV-42",
-            "after" => $"{new string('a', 64)}:0",
+            "after" when Schema["minimum"] is null => $"{new string('a', 64)}:0",
             "before" when Schema["minimum"] is null => "5:0",
             _ when Schema["minimum"] is { } least => $"{least}",
             _ when Has("boolean") => "true",

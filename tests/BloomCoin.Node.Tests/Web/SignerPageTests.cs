@@ -64,6 +64,7 @@ public sealed class SignerPageTests(ShopNode shop) : IDisposable
         await thief.Page.Locator(".history tr:has(.purpose) a[href^=tx]").First.ClickAsync();
         await thief.Shows("#page h1", "Record of signers");
         await thief.Shows(".record", AddressText.Format(Hash256.Parse(key)));
+        await thief.Shows("#signed-by", AddressText.Format(_payer.Address));
         await Expect(thief.Page.Locator($".flow bdi, .flow a[href^=address]:not([href='address/{_payer.Address}'])")).ToHaveCountAsync(0);
         await thief.SaveBothSchemes("payment-signers");
     }

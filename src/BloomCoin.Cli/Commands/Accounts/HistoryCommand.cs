@@ -34,16 +34,7 @@ public static class HistoryCommand
         };
         var csv = new Option<bool>("--csv") { Description = "Print a table with a row for each transaction" };
         var comma = new Option<bool>("--comma") { Description = "Write the table with decimal commas, and semicolons between the cells" };
-        var from = new Option<string?>("--from")
-        {
-            Description = "The table's first day in UTC, such as 2026-03-01, or its first minute or second: 2026-01-01T00:00:00+01:00",
-            HelpName = "DAY",
-        };
-        var to = new Option<string?>("--to")
-        {
-            Description = "The table's last day in UTC, such as 2026-03-31, or its last minute or second: 2026-12-31T23:59:59+01:00",
-            HelpName = "DAY",
-        };
+        var (from, to) = PeriodOptions.Create();
         var command = new Verb("history", Description, Example) { address, count, json, statement, csv, comma, from, to };
         command.Validators.Add(result =>
         {
@@ -91,7 +82,8 @@ public static class HistoryCommand
         // The txid stays the last column, which is never cut.
         string[] reference = page.Transactions.Any(transaction => transaction.References is not null) ? ["reference"] : [];
         string[] fee = page.Transactions.Any(transaction => transaction.Fee > 0) ? ["fee"] : [];
-        var table = new FactTable(["block", "time", "received", "sent", .. fee, .. reference, "txid"]);
+        string[] kind = page.Transactions.Any(transaction => KindOf(transaction) is not null) ? ["kind"] : [];
+        var table = new FactTable(["block", "time", "received", "sent", .. fee, .. kind, .. reference, "txid"]);
         foreach (var row in page.Transactions)
         {
             var place = row.Height is { } height ? Invariant($"{height}") : row.Contested == true ? "contested" : "pending";
@@ -99,7 +91,7 @@ public static class HistoryCommand
             table.Add(
             [
                 place, row.Time, Sum(row.Received - change), Sum(row.Sent - change - (row.Fee ?? 0)), .. fee.Select(_ => Sum(row.Fee ?? 0)),
-                .. reference.Select(_ => Describe(row.References)), row.Txid,
+                .. kind.Select(_ => KindOf(row)), .. reference.Select(_ => Describe(row.References)), row.Txid,
             ]);
         }
 
@@ -108,6 +100,8 @@ public static class HistoryCommand
             row.Signers?.WriteTo(
                 sheet, "signers", row.Height is { } height ? Invariant($"set in block {height}") : "set by a pending transaction");
     }
+
+    private static string? KindOf(HistoryFacts row) => row.Signers is not null ? "signers" : row.Cancels == true ? "cancelled" : null;
 
     private static string? Describe(IReadOnlyList<string>? references) => references switch
     {

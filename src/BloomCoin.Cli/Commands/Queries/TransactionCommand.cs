@@ -1,5 +1,6 @@
 using System.CommandLine;
 using BloomCoin.Chain;
+using BloomCoin.Cli.Commands.Network;
 using BloomCoin.Cli.Http;
 using BloomCoin.Cli.Terminal;
 
@@ -8,7 +9,8 @@ namespace BloomCoin.Cli.Commands.Queries;
 /// <summary>bloom tx TXID</summary>
 public static class TransactionCommand
 {
-    private const string Description = "Shows a transaction that is pending or in a block of the best chain: who pays and is paid, and who has confirmed its block.";
+    private const string Description = "Shows a transaction that is pending or in a block of the best chain: who pays and is paid, "
+        + "which keys have signed, and who has confirmed its block.";
 
     private const string Example = "bloom tx 4f3c5cfd1ee64b0df4cbb7d2f0d49c0ce3b9c2d3a5e6f7081920a1b2c3d4e5f6";
 
@@ -53,8 +55,15 @@ public static class TransactionText
     {
         sheet.Add("transaction", facts.Coinbase ? $"{facts.Txid} coinbase" : facts.Inputs.Count == 0 ? $"{facts.Txid} allocations" : facts.Txid);
         foreach (var input in facts.Inputs) sheet.Add("  input", input.Amount is { } amount ? $"{input.Output} {sheet.Address(input.Address)} {sheet.Coins(amount)}" : input.Output);
+        foreach (var key in facts.Inputs.Select(input => input.Signer).OfType<string>().Distinct(StringComparer.Ordinal))
+            sheet.Add("  signed by", sheet.Address(key));
+        if (facts.Cancels == true) sheet.Add("  cancels", "an order of the payer");
+        facts.NewSigners?.WriteTo(sheet, "  new signers", "of the payer");
+
+        var outputs = facts.Outputs.ToList();
+        if (facts.NewSigners is { } signers) outputs.RemoveRange(SignerRecord.Position, 1 + signers.Keys.Count);
         var isText = false;
-        foreach (var output in facts.Outputs)
+        foreach (var output in outputs)
         {
             isText = output.Amount == 0 && isText;   // the reference of the output before it
             if (isText) continue;

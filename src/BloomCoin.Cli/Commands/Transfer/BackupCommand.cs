@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Serialization;
 using BloomCoin.Cli.Http;
-using BloomCoin.Keys;
 
 namespace BloomCoin.Cli.Commands.Transfer;
 
@@ -37,7 +36,7 @@ public static class BackupCommand
             if (Path.Exists(path) && former?.Genesis != network.Genesis)
                 return context.End(ExitCode.Refused, $"{path} exists and is no intact backup of {network.Name}: choose another name, or delete it");
             var least = former?.Height ?? 0;
-            var label = await Save(node, DurableFile.FollowLinks(path), least, cancellation);
+            var label = await Save(node, path, least, cancellation);
             if (label.Height < least)
             {
                 var heights = $"{path} has the chain up to height {least}, and the node only up to height {label.Height}";
@@ -76,26 +75,11 @@ public static class BackupCommand
     /// <summary>Fetches a backup and returns its label. Writes it to the file only if it has at least a height.</summary>
     private static async Task<BackupLabel> Save(NodeApi node, string path, int least, CancellationToken cancellation)
     {
-        // A killed backup leaves this name behind, and so can somebody who plants a link to another file.
-        File.Delete(path + ".partial");
-        await using var file = DurableFile.OpenPrivate(
-            path + ".partial", new() { Mode = FileMode.CreateNew, Access = FileAccess.ReadWrite, Share = FileShare.None });
-        try
-        {
-            await using (var backup = await NodeBackup.Open(node.Reader, cancellation)) await backup.CopyToAsync(file, cancellation);
-            DurableFile.Flush(file);
-            var label = await BackupLabel.Read(file, Stream.Null, cancellation);
-            file.Close();
-            if (label.Height < least) return label;
-            File.Move(file.Name, path, overwrite: true);
-            DurableFile.FlushName(path);
-            return label;
-        }
-        finally
-        {
-            if (OperatingSystem.IsWindows()) file.Close();   // Windows deletes no open file
-            File.Delete(file.Name);
-        }
+        using var file = new WholeFile(path);
+        await using (var backup = await NodeBackup.Open(node.Reader, cancellation)) await backup.CopyToAsync(file.Content, cancellation);
+        var label = await BackupLabel.Read(file.Content, Stream.Null, cancellation);
+        if (label.Height >= least) file.Commit();
+        return label;
     }
 }
 

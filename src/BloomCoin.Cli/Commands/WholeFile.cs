@@ -1,0 +1,43 @@
+using BloomCoin.Keys;
+
+namespace BloomCoin.Cli.Commands;
+
+/// <summary>A long file that gets its name only when it is whole and on the disk. Its command holds the <see cref="WriteLock"/>.</summary>
+internal sealed class WholeFile : IDisposable
+{
+    private readonly string _path;
+
+    public WholeFile(string path)
+    {
+        _path = DurableFile.FollowLinks(path);
+
+        // A killed command leaves this name behind, and so can somebody who plants a link to another file.
+        File.Delete(_path + ".partial");
+        Content = DurableFile.OpenPrivate(
+            _path + ".partial", new() { Mode = FileMode.CreateNew, Access = FileAccess.ReadWrite, Share = FileShare.None });
+    }
+
+    public FileStream Content { get; }
+
+    /// <summary>Puts the content in place of the file.</summary>
+    public void Commit()
+    {
+        DurableFile.Flush(Content);
+        Content.Close();
+        File.Move(Content.Name, _path, overwrite: true);
+        DurableFile.FlushName(_path);
+    }
+
+    /// <summary>Deletes content that was not committed.</summary>
+    public void Dispose()
+    {
+        try
+        {
+            Content.Dispose();   // on a full disk this fails too
+        }
+        finally
+        {
+            File.Delete(Content.Name);
+        }
+    }
+}
