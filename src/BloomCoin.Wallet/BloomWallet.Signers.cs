@@ -1,6 +1,7 @@
 using BloomCoin.Chain;
 using BloomCoin.Keys;
 using BloomCoin.Wallet.Paying;
+using BloomCoin.Wallet.Sharing;
 using BloomCoin.Wallet.Signing;
 
 namespace BloomCoin.Wallet;
@@ -46,8 +47,8 @@ public sealed partial class BloomWallet
     /// <exception cref="NodeException">The node does not answer, or says that it is behind.</exception>
     public async Task<int> FindNextChange(CancellationToken cancellation = default)
     {
-        var rounds = NewRounds(TimeSpan.MaxValue);
-        return (await rounds.Ask(() => FindNextChange(rounds, cancellation), cancellation)).Number;
+        var view = NewView(cancellation);
+        return (await view.Rounds.Ask(() => FindNextChange(view))).Number;
     }
 
     /// <summary>Writes what an order still has to pay into a draft, for other signers. Needs no key, and sends nothing.</summary>
@@ -85,14 +86,12 @@ public sealed partial class BloomWallet
     /// <exception cref="NodeException">The node does not answer. This call has submitted nothing.</exception>
     public async Task<OrderStatus> Submit(OrderDraft draft, CancellationToken cancellation = default)
     {
-        var rounds = NewRounds(TimeSpan.MaxValue);
-        await CheckNetwork(draft.Content.Order, rounds, cancellation);
+        var view = await Begin(draft.Content.Order, cancellation);
         if (draft.Payer != _key.Address) throw new PaymentException($"the draft is for the address {draft.Payer}, not for {_key.Address}");
-        if (Payer.Network is var (name, genesis) && genesis != $"{draft.Genesis}")
+        if (Payer.Reads.Network is var (name, genesis) && genesis != $"{draft.Genesis}")
             throw new PaymentException($"the draft is for the network {draft.Genesis}, and the node is on {name}, which is {genesis}");
 
-        var sender = new DraftSender(Payer, draft, rounds, cancellation);
-        var run = new PaymentRun(Payer, draft.Id, draft.Content.Order, journaled: null, rounds, cancellation, sender);
+        var run = new OrderRun(Payer, view, draft.Id, draft.Content.Order, draft: draft);
         if (draft.Cancels)
         {
             await run.Cancel();
@@ -100,7 +99,7 @@ public sealed partial class BloomWallet
         }
 
         RequireRecord(await run.Pay(TimeSpan.MaxValue), draft.Id, draft.NewSigners);
-        return run.Status!;
+        return run.Claims.Status!;
     }
 
     /// <param name="newKey">The new key.</param>
@@ -141,17 +140,15 @@ public sealed partial class BloomWallet
         RequireRecord(await Send(plan.Id, plan.Order, Timeout.InfiniteTimeSpan, cancellation), plan.Id, plan.Order.NewSigners);
 
     /// <summary>Returns the first number whose id has no final claim, and whether it has a pending one.</summary>
-    private async Task<(int Number, bool IsPending)> FindNextChange(Rounds rounds, CancellationToken cancellation)
+    private static async Task<(int Number, bool IsPending)> FindNextChange(NodeView view)
     {
         for (var first = 1; ;)
         {
-            UInt128[] names =
-                [.. Enumerable.Range(first, Math.Min(4 * first, Claims.MaxNames)).Select(at => Marks.NameOf(ReservedIds.OfChange(at), 0))];
-            var (claims, whyBehind) = (await rounds.AskEach(() => Payer.Claims.Find(names, rounds, cancellation), _ => false))[^1];
-            if (whyBehind is not null) throw new NodeException(whyBehind);
+            var numbers = Enumerable.Range(first, Math.Min(4 * first, SharedReads.MaxNames));
+            var claims = await view.FindClaims([.. numbers.Select(at => Marks.NameOf(ReservedIds.OfChange(at), 0))]);
             if (Array.FindIndex(claims, claim => claim?.IsFinal != true) is >= 0 and var free)
                 return (first + free, claims[free] is not null);
-            first += names.Length;
+            first += claims.Length;
         }
     }
 
@@ -161,19 +158,17 @@ public sealed partial class BloomWallet
     /// <param name="cancellation">Ends the wait.</param>
     private async Task<ChangePlan?> PlanChange(SignerSet next, Func<NewKeys, Task<string?>> findFault, CancellationToken cancellation)
     {
-        var rounds = NewRounds(TimeSpan.MaxValue);
+        var view = NewView(cancellation);
         ChangePlan? plan = null;
         var final = 0;
-        await rounds.Repeat(async () =>
+        await view.Rounds.Repeat(async () =>
         {
             // The number is read first. If a change comes between the two answers, the chain refuses the number.
-            var (number, isPending) = await FindNextChange(rounds, cancellation);
-            var (funds, whyBehind) =
-                (await rounds.AskEach(() => _node.GetFunds(_key.Address, [UInt128.Zero], cancellation), _ => false))[^1];
-            if (whyBehind is not null) throw new NodeException(whyBehind);
+            var (number, isPending) = await FindNextChange(view);
+            var funds = await view.AskCurrent(() => _node.GetFunds(_key.Address, [UInt128.Zero], cancellation));
             if (isPending || funds.PendingSigners is not null)
             {
-                rounds.Note($"{Keyring.SignersChange}: waiting until a block decides");
+                view.Rounds.Note($"{Keyring.SignersChange}: waiting until a block decides");
                 return Outcome.Waiting;
             }
 
@@ -191,17 +186,16 @@ public sealed partial class BloomWallet
             if (!await _node.IsFinal(since, cancellation)) return Outcome.Waiting;
             final = since;
             return Outcome.Advanced;
-        }, cancellation);
+        });
         return plan;
     }
 
     private async Task<DraftWriter> OpenDraft(string id, WalletOrder order, CancellationToken cancellation)
     {
-        var (plain, rounds) = (Marks.Normalise(id), NewRounds(TimeSpan.MaxValue));
-        await CheckNetwork(order, rounds, cancellation);
+        var (plain, view) = (Marks.Normalise(id), await Begin(order, cancellation));
         return (await OpenJournal(id, order: null, cancellation))?.Parts.Any() == true
             ? throw new PaymentException($"the journal has a payment for {plain}, which no draft can continue")
-            : new DraftWriter(Payer, plain, rounds, cancellation);
+            : new DraftWriter(Payer, view, plain);
     }
 
     private sealed record ChangePlan(string Id, WalletOrder Order, SignerSet Present);

@@ -88,11 +88,7 @@ public sealed partial class BloomWallet : IDisposable
     {
         get
         {
-            lock (_lock)
-            {
-                var claims = field?.Claims ?? new Claims(_node, _key.Address);
-                return field ??= new(_node, _key, claims, new Coins(claims, Time), Time, Random);
-            }
+            lock (_lock) return field ??= new(_node, _key, Time, Random);
         }
     }
 
@@ -151,20 +147,22 @@ public sealed partial class BloomWallet : IDisposable
     /// <summary>Cancels as <see cref="Cancel(string, CancellationToken)"/> does, with a fee of your choice.</summary>
     public async Task<OrderStatus> Cancel(string id, PaymentFee? fee, CancellationToken cancellation = default)
     {
-        var (plain, rounds) = (Marks.Normalise(id), NewRounds(TimeSpan.MaxValue));
-        var order = new WalletOrder(new Payee(_key.Address, 1)) { Fee = fee };
-        await CheckNetwork(order, rounds, cancellation);
-        var journaled = await OpenJournal(id, order: null, cancellation);
-        return await new PaymentRun(Payer, plain, order, journaled, rounds, cancellation).CancelWithRests();
+        var (plain, order) = (Marks.Normalise(id), DraftContent.OwnOrder(_key.Address) with { Fee = fee });
+        var view = await Begin(order, cancellation);
+        var first = await new OrderRun(Payer, view, plain, order, await OpenJournal(id, order: null, cancellation)).Cancel();
+        return (await OrderSeries.Read(plain, first, async (name, before) =>
+            await view.Rounds.Ask(() => OrderSeries.LookUpRest(view, name, before)) is { State: not OrderState.Open } rest
+                ? rest
+                : await new OrderRun(Payer, view, name, order).Cancel())).Whole;
     }
 
     /// <summary>Returns what an order would still pay, and its fee, if the key makes no other payment meanwhile. Changes nothing.</summary>
     /// <exception cref="PaymentException">The id is cancelled or has another order, or a payee is on another network.</exception>
+    /// <exception cref="NodeException">The node does not answer, or finds too little money while it is behind.</exception>
     public async Task<PayoutEstimate> Estimate(string id, WalletOrder order, CancellationToken cancellation = default)
     {
-        var (plain, rounds) = (Marks.Normalise(id), NewRounds(TimeSpan.MaxValue));
-        await CheckNetwork(order, rounds, cancellation);
-        return await new PaymentRun(Payer, plain, order, await OpenJournal(id, order, cancellation), rounds, cancellation).Estimate();
+        var (plain, view) = (Marks.Normalise(id), await Begin(order, cancellation));
+        return await new OrderRun(Payer, view, plain, order, await OpenJournal(id, order, cancellation)).Estimate();
     }
 
     /// <summary>
@@ -173,15 +171,13 @@ public sealed partial class BloomWallet : IDisposable
     /// <exception cref="PaymentException">The order cannot be paid by one transaction.</exception>
     public async Task<PayoutPart> Sign(WalletOrder order, CancellationToken cancellation = default)
     {
-        var rounds = NewRounds(TimeSpan.MaxValue);
-        await CheckNetwork(order, rounds, cancellation);
-        var funds = await rounds.Ask(() => Funds.Read(Payer, UInt128.Zero, order, cancellation), cancellation);
-        var payment = funds.PayUnmarked();
-        return new PayoutPart(funds.Sign(payment), 0, order.Payees.Count)
-        {
-            Amount = payment.Inputs - payment.Fee - payment.Change,
-            Fee = payment.Fee,
-        };
+        var view = await Begin(order, cancellation);
+        if (order.FindFault(order.Payees) is { } fault) throw new PaymentException(fault);
+        var wish = new CoinWish(order, [new(default, 0, order.Payees)], _key, Payer.DrawVersion());
+        var (list, plan) = await view.Plan(UInt128.Zero, order, funds => CoinPlan.WithoutMark(funds.List, wish));
+        if (plan.Shortfall is { } lack) throw new PaymentException(lack.Reason) { LacksSigners = lack.LacksSigners };
+        var (payment, amount) = (plan.Steps[0].Payment, plan.Steps[0].Amount);
+        return new(_key.Sign(payment.Transaction, list.Signers), 0, order.Payees.Count) { Amount = amount, Fee = payment.Fee };
     }
 
     /// <summary>Returns what happens to the payments to the key's address, each with its payer, and waits for more.</summary>
@@ -195,7 +191,10 @@ public sealed partial class BloomWallet : IDisposable
     public IAsyncEnumerable<PaymentEventFacts> Follow(string? after = null, CancellationToken cancellation = default) =>
         _node.Follow(_key.Address, after, cancellation);
 
-    public void Dispose() => Payer.Coins.Dispose();
+    /// <remarks>A wallet holds nothing that must be released.</remarks>
+    public void Dispose()
+    {
+    }
 
     /// <inheritdoc cref="OrderSeries.FindRest"/>
     internal async Task<(string Id, WalletOrder? Order)> FindRest(string id, WalletOrder order, CancellationToken cancellation) =>
@@ -205,30 +204,27 @@ public sealed partial class BloomWallet : IDisposable
     internal async Task<OrderSeries> FindSeries(string id, CancellationToken cancellation)
     {
         var journaled = await OpenJournal(id, order: null, cancellation);
-        return await new OrderClaims(Payer.Claims, Marks.Normalise(id), journaled, NewRounds(TimeSpan.MaxValue), cancellation).Find(_node);
+        return await OrderSeries.Find(NewView(cancellation), Marks.Normalise(id), journaled);
     }
 
     /// <summary>Returns what a node has of an id without a journal, even if the node is behind.</summary>
     internal async Task<OrderState> FindState(string id, CancellationToken cancellation)
     {
-        var rounds = NewRounds(TimeSpan.MaxValue);
-        var claims = new OrderClaims(Payer.Claims, Marks.Normalise(id), journaled: null, rounds, cancellation);
-        await rounds.Ask(claims.LookUp, cancellation);
+        var (view, claims) = (NewView(cancellation), new OrderClaims(Marks.Normalise(id)));
+        await view.Rounds.Ask(() => view.LookUp(claims));
         return claims.Status!.State;
     }
 
     private async Task<Payout> Run(string id, WalletOrder order, TimeSpan wait, bool withReceipts, CancellationToken cancellation)
     {
         using var span = Traces.StartActivity("bloom.wallet.pay")?.SetTag("bloom.order", id);
-        Payer.Coins.Stock.BeginCall();
+        Payer.Reservations.BeginCall();
         try
         {
-            var (plain, rounds) = (Marks.Normalise(id), NewRounds(wait > Rounds.Patience ? wait : Rounds.Patience));
-            await CheckNetwork(order, rounds, cancellation);
-            var run = new PaymentRun(Payer, plain, order, await OpenJournal(id, order, cancellation), rounds, cancellation);
-            var payout = await run.Pay(wait);
+            var (plain, view) = (Marks.Normalise(id), await Begin(order, cancellation, wait > Rounds.Patience ? wait : Rounds.Patience));
+            var payout = await new OrderRun(Payer, view, plain, order, await OpenJournal(id, order, cancellation)).Pay(wait);
             span?.SetTag("bloom.txid", payout.Parts[0].Transaction.Id.ToString()).SetTag("bloom.final", payout.IsFinal);
-            return withReceipts ? await payout.AddReceipts(Payer, rounds, cancellation) : payout;
+            return withReceipts ? await payout.AddReceipts(Payer, view) : payout;
         }
         catch (Exception failure)
         {
@@ -237,25 +233,26 @@ public sealed partial class BloomWallet : IDisposable
         }
         finally
         {
-            Payer.Coins.Stock.EndCall();
+            Payer.Reservations.EndCall();
         }
     }
 
-    private Rounds NewRounds(TimeSpan limit) => new(_node, Time, Random, OnNote) { Limit = limit };
+    private NodeView NewView(CancellationToken cancellation, TimeSpan? limit = null) =>
+        new(Payer.Reads, new(_node, Time, Random, OnNote, cancellation) { Limit = limit ?? TimeSpan.MaxValue });
 
     /// <summary>Learns the node's network, and refuses an order with a payee who wants the money on another one.</summary>
-    private async Task CheckNetwork(WalletOrder order, Rounds rounds, CancellationToken cancellation)
+    private async Task<NodeView> Begin(WalletOrder order, CancellationToken cancellation, TimeSpan? limit = null)
     {
-        var (name, genesis) = Payer.Network
-            ??= (await rounds.Ask(() => Payer.NetworkRequests.Ask(default, cancellation), cancellation)).Value.ToTuple();
-        if (Payee.RefuseNetwork(order.Payees, name, genesis) is { } stranger) throw new PaymentException(stranger);
+        var view = NewView(cancellation, limit);
+        var (name, genesis) = Payer.Reads.Network ?? await view.Rounds.Ask(() => Payer.Reads.FindNetwork(cancellation));
+        return Payee.RefuseNetwork(order.Payees, name, genesis) is { } stranger ? throw new PaymentException(stranger) : view;
     }
 
     private async Task<JournaledOrder?> OpenJournal(string id, WalletOrder? order, CancellationToken cancellation)
     {
         if (_journal is null) return null;
         var stored = await JournaledOrder.Open(
-            _journal, id, order is null ? null : (order, _key.Address, Payer.Network!.Item2), cancellation);
+            _journal, id, order is null ? null : (order, _key.Address, Payer.Reads.Network!.Item2), cancellation);
         if (_journal.Warning is { } warning && Interlocked.Exchange(ref _journalWarning, warning) is null) OnNote?.Invoke(warning);
         return stored;
     }

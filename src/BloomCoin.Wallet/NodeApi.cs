@@ -243,8 +243,8 @@ public sealed class NodeApi : IDisposable
     {
         var node = new HttpWalletNode(this);
         var journaled = journal is null ? null : await JournaledOrder.Open(journal, id, order: null, cancellation);
-        var rounds = new Rounds(node, Reader.Time, new SystemRandom(), OnNote);
-        return (await new OrderClaims(new Claims(node, payer), Marks.Normalise(id), journaled, rounds, cancellation).Find(node)).Whole;
+        var view = new NodeView(new(node, payer, Reader.Time), new(node, Reader.Time, new SystemRandom(), OnNote, cancellation));
+        return (await OrderSeries.Find(view, Marks.Normalise(id), journaled)).Whole;
     }
 
     /// <summary>Returns a view that shares this object's connections, and must not be disposed.</summary>

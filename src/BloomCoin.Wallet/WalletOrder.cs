@@ -54,6 +54,19 @@ public sealed record WalletOrder
     /// <summary>Returns the outputs that follow the payee's, and set the new signers.</summary>
     internal TransactionOutput[] ToRecord() => NewSigners is null ? [] : SignerRecord.Write(NewSigners);
 
+    /// <summary>Returns why one of some payees of this order cannot be paid, whatever the balance; null if all can.</summary>
+    internal string? FindFault(IEnumerable<Payee> payees)
+    {
+        foreach (var payee in payees)
+        {
+            if (!HasCheckedAddresses && !PaymentRequest.TryParse($"{payee.Address}", out _, out var fault))
+                return $"{payee.Address} {fault}";
+            if (!PaysAll && Payment.CheckAmount(payee.Amount) is { } wrong) return wrong.Reason;
+        }
+
+        return null;
+    }
+
     private static IReadOnlyList<Payee> Validate(IReadOnlyList<Payee> payees)
     {
         if (payees.Count == 0) throw new ArgumentException("an order needs a payee", nameof(payees));

@@ -25,6 +25,9 @@ internal sealed class Balancer(LaggingNetwork network, Random random, SimulatedT
     /// <summary>Whether a node waits up to a second until a transaction is final, if the request asks for that.</summary>
     public bool Waits { get; set; }
 
+    /// <summary>Returns whether a request hangs, from its route.</summary>
+    public Func<string[], bool> Hangs { get; set; } = _ => false;
+
     public HttpMessageHandler CreateHandler(LaggingNetwork.Node? only) => new Handler(this, only);
 
     private async Task<HttpResponseMessage> Send(string[] path, Transaction[] submitted, bool asksToWait, LaggingNetwork.Node? only)
@@ -39,7 +42,7 @@ internal sealed class Balancer(LaggingNetwork network, Random random, SimulatedT
 
         await Task.Delay(there, time).ConfigureAwait(false);
         var (node, fault) = (only ?? Choose(), Happens(Failures) ? random.Next(7) : -1);
-        if (node.Fault == NodeFault.Hangs) return await GiveUp(Timeout - there).ConfigureAwait(false);
+        if (node.Fault == NodeFault.Hangs || Hangs(path)) return await GiveUp(Timeout - there).ConfigureAwait(false);
 
         for (var looks = 0; asksToWait && Waits && looks < 50 && !node.IsFinal(Hash256.Parse(path[^1])); looks++)
             await Task.Delay(TimeSpan.FromMilliseconds(20), time).ConfigureAwait(false);

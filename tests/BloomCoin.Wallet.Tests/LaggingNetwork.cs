@@ -60,7 +60,7 @@ internal sealed class LaggingNetwork
     public List<string> Requests { get; } = [];
 
     /// <summary>The status with which nodes refuse every batch; null if they take batches.</summary>
-    public int? BatchRefusal { get; init; }
+    public int? BatchRefusal { get; set; }
 
     /// <summary>Changes the blocks that nodes send.</summary>
     public Func<Block, Block> AlterBlock { get; init; } = block => block;

@@ -22,6 +22,9 @@ internal sealed class SignersNode(ModelChain chain, ModelNode node, Hash256 addr
     /// <summary>The signers of other addresses.</summary>
     public Dictionary<Hash256, SignerSet> Others { get; } = [];
 
+    /// <summary>An earlier answer about the funds, and how often the node gives it while it says that it is behind.</summary>
+    public (AvailableFacts Funds, int Answers)? Behind { get; set; }
+
     public SignerChange Present =>
         chain.Transactions.Values.Select((one, at) => SignerRecord.Read(one) is { } set ? new SignerChange(at + 1, set) : null)
         .LastOrDefault(change => change is not null) ?? new(0, SignerSet.Of(address));
@@ -66,6 +69,12 @@ internal sealed class SignersNode(ModelChain chain, ModelNode node, Hash256 addr
 
     public override async Task<NodeAnswer<AvailableFacts>> GetFunds(Hash256 payer, UInt128[] names, CancellationToken cancellation)
     {
+        if (Behind is (var earlier, > 0 and var answers))
+        {
+            Behind = (earlier, answers - 1);
+            return new(earlier, "the node is behind");
+        }
+
         var (funds, _) = await node.GetFunds(payer, names, cancellation);
         if (payer != address) return new(funds with { Signers = Others.TryGetValue(payer, out var own) ? FactsOf(own) : null });
         lock (chain)

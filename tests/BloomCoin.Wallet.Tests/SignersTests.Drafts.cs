@@ -20,6 +20,22 @@ public sealed partial class SignersTests
         Assert.Equal((false, "an id must not begin with bloom:"), (OrderDraft.TryRead(forged.ToBytes(), out _, out var fault), fault));
     }
 
+    [Theory, InlineData(12, true), InlineData(int.MaxValue, false)]   // it lacks the money and the signers
+    public async Task A_node_that_is_behind_refuses_no_draft_and_calls_none_stale(int answers, bool catchesUp)
+    {
+        var (earlier, _) = await _node.GetFunds(Address, [UInt128.Zero], default);
+        await Share(2, 3, 500 * Coin);
+        var signed = Sign((await Open().Draft("a", new WalletOrder(Bob)))!, 1, 2);
+        foreach (var call in (Func<Task>[])[() => Open().Draft("b", new WalletOrder(Bob)), () => Open().Submit(signed)])
+        {
+            _node.Behind = (earlier, answers);
+            var failure = await Record.ExceptionAsync(call);
+            Assert.Equal(catchesUp ? (null, null) : (typeof(NodeException), "the node is behind"), (failure?.GetType(), failure?.Message));
+        }
+
+        Assert.Equal(catchesUp, _chain.PaidTo(TestBlocks.Bob).Any());
+    }
+
     [Fact]
     public async Task A_change_without_a_number_gets_no_signature_but_one_that_has_its_signatures_is_submitted()
     {

@@ -76,15 +76,15 @@ internal sealed class JournaledOrder
     }
 
     /// <summary>Asks where the stored transactions are, and changes nothing.</summary>
-    public async Task LookUp(IWalletNode node, Rounds rounds, CancellationToken cancellation)
+    public async Task LookUp(NodeView view)
     {
         foreach (var part in _stored.All.Where(part => _found.GetValueOrDefault(part.First) is not { IsFinal: true }))
         {
             _found.Remove(part.First);
             foreach (var version in part.Versions)
             {
-                var places = await rounds.AskEach(
-                    async () => new NodeAnswer<KnownTransaction?>(await node.Find(version.Id, cancellation)),
+                var places = await view.AskEach(
+                    async () => new NodeAnswer<KnownTransaction?>(await view.Node.Find(version.Id, view.Rounds.Cancellation)),
                     place => place?.Block?.IsFinal() == true);
                 if (places.TrueForAll(place => place.Value is not null))
                     _found[part.First] = new PayoutPart(version, part.First, part.Count) { Block = places[^1].Value!.Block };
@@ -93,13 +93,13 @@ internal sealed class JournaledOrder
     }
 
     /// <summary>Makes one round. It is done when all stored transactions are final, and no other payee can get one.</summary>
-    public async Task<Outcome> Finish(Payer payer, Rounds rounds, CancellationToken cancellation)
+    public async Task<Outcome> Finish(Payer payer, NodeView view)
     {
-        rounds.IsPatient |= _stored.All.Count > 0;
-        await LookUp(payer.Node, rounds, cancellation);
+        var (rounds, cancellation) = (view.Rounds, view.Rounds.Cancellation);
+        await LookUp(view);
         foreach (var part in _stored.All.Where(part => !_found.ContainsKey(part.First)).ToList())
         {
-            if (await rounds.AskEach(
+            if (await view.AskEach(
                     async () => new NodeAnswer<Transaction?>(await Submit(part, payer, cancellation)), version => version is null)
                 is [.., { Value: { } accepted }])
             {
@@ -141,7 +141,10 @@ internal sealed class JournaledOrder
         };
         if (own.Spends.Count > 0 && payer.Key.FindFault(funds.Signers) is null
             && Payment.TryBuild(new Purse(coins).For(payer.Key.Keys), own, out var rival, out _))
-            await payer.Node.Submit(payer.Key.Sign(Payer.WithVersion(rival.Transaction, 1), signers), cancellation);
+        {
+            var unsigned = Transaction.Create(rival.Transaction.Inputs, rival.Transaction.Outputs, version: 1);
+            await payer.Node.Submit(payer.Key.Sign(unsigned, signers), cancellation);
+        }
     }
 
     private IEnumerable<Payee> ReadPayees() => _stored.All.SelectMany(part => Claim.ReadOutputs(part.Versions[0]).Take(part.Count));

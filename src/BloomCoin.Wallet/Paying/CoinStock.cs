@@ -1,12 +1,18 @@
 using BloomCoin.Chain;
-using BloomCoin.Keys;
 
 namespace BloomCoin.Wallet.Paying;
 
-/// <summary>Decides how many coins a wallet keeps. A coin pays at most 26 orders a block, so calls at the same time need many.</summary>
-/// <remarks>Payments split their change while the load needs more coins, and spend the extra coins when it has gone.</remarks>
-internal sealed class CoinStock
+/// <summary>What the other calls of a wallet mean for a choice of coins, and how many coins the wallet needs for them.</summary>
+/// <remarks>A coin pays at most 26 orders a block. So payments split their change under load, and join the extra coins after it.</remarks>
+/// <param name="IsTaken">Returns whether another payment of the wallet spends a coin.</param>
+/// <param name="Calls">The number of calls that pay now.</param>
+/// <param name="Coming">How many coins the payments add that the node's list does not show yet.</param>
+/// <param name="Extra">How many coins the wallet has added by splitting, and not joined again.</param>
+/// <param name="Seed">Decides among equally good coins. Programs that share a key would otherwise all choose the same ones.</param>
+internal sealed record CoinStock(Func<OutPoint, bool> IsTaken, int Calls = 1, int Coming = 0, int Extra = 0, uint Seed = 0)
 {
+    public static readonly CoinStock Idle = new(_ => false);
+
     /// <summary>The fewest calls at once for which coins are split. Fewer calls get by with each other's change.</summary>
     private const int LeastCalls = 8;
 
@@ -16,50 +22,18 @@ internal sealed class CoinStock
     /// <summary>The most coins of the stock. A node lists 999.</summary>
     private const int MostCoins = 900;
 
-    private int _calls;
+    public bool IsCrowded => Calls >= LeastCalls;
 
-    /// <summary>The last list, and the number of its coins together with those in <see cref="_growth"/>.</summary>
-    private (IReadOnlyDictionary<OutPoint, int>? List, int Coins) _last;
-
-    /// <summary>How many coins each payment adds that the last list does not show yet, by its first input.</summary>
-    private Dictionary<OutPoint, int> _growth = [];
-
-    /// <summary>The number of coins before the first split; null if no extra coins are left.</summary>
-    private int? _before;
-
-    public void BeginCall() => Interlocked.Increment(ref _calls);
-
-    public void EndCall() => Interlocked.Decrement(ref _calls);
-
-    /// <summary>Returns how many coins the next payment should add, or take away if negative. One call at a time may ask.</summary>
-    /// <param name="list">The listed coins with their positions: the same object for all calls that share an answer of the node.</param>
+    /// <summary>Returns how many coins the next payment should add, or take away if negative.</summary>
+    /// <param name="usable">The number of listed coins that are large enough for such a payment. Smaller ones do not help.</param>
     /// <param name="threshold">The number of coins that each payment spends.</param>
-    /// <param name="isTaken">Returns whether another payment of the wallet spends a coin.</param>
-    public int FindChange(IReadOnlyDictionary<OutPoint, int> list, int threshold, Func<OutPoint, bool> isTaken)
+    public int FindGrowth(int usable, int threshold)
     {
-        if (list != _last.List)
-        {
-            _growth = _growth.Where(payment => list.ContainsKey(payment.Key) && isTaken(payment.Key)).ToDictionary();
-            _last = (list, list.Count + _growth.Values.Sum());
-        }
-
         // Other programs may share the key, and draw from the same coins, so a small load gets more coins for each call.
-        var (calls, coins) = (Volatile.Read(ref _calls), _last.Coins);
-        var needed = calls < LeastCalls ? 0 : Math.Min(Math.Min(8 * calls, (2 * calls) + 200) * threshold, MostCoins);
-        if (coins < needed)
-        {
-            _before ??= coins;
-            return Math.Min(needed - coins, MostAdded * threshold);
-        }
-
-        if (coins <= _before) _before = null;
-        return _before is { } before ? -Math.Clamp(coins - Math.Max(before, 2 * needed), 0, MostJoined) : 0;
-    }
-
-    /// <summary>Counts the coins that a payment adds or takes away. Call it in the same turn as <see cref="FindChange"/>.</summary>
-    public void Note(Payment payment)
-    {
-        var inputs = payment.Transaction.Inputs;
-        if (payment.ListChange().Count - inputs.Count is not 0 and var growth) _last.Coins += _growth[inputs[0].Spends] = growth;
+        var needed = IsCrowded ? Math.Min(Math.Min(8 * Calls, (2 * Calls) + 200) * threshold, MostCoins) : 0;
+        var coins = usable + Coming;
+        return coins < needed
+            ? Math.Min(needed - coins, MostAdded * threshold)
+            : -Math.Clamp(Math.Min(Extra, coins - (2 * needed)), 0, MostJoined);
     }
 }

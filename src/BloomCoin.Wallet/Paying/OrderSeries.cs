@@ -1,4 +1,5 @@
 using BloomCoin.Keys;
+using BloomCoin.Wallet.Journals;
 
 namespace BloomCoin.Wallet.Paying;
 
@@ -19,6 +20,37 @@ internal sealed record OrderSeries(string Id, IReadOnlyList<OrderStatus> Orders)
         NextRest = Orders.All(one => one.State is OrderState.Paid or OrderState.PartlyPaid)
             && IdOf(Id, Orders.Count) is { Length: <= Marks.MaxIdLength } next ? next : null,
     };
+
+    /// <summary>Asks a node for an id and its rests. Only what is decided is believed of a node that is behind.</summary>
+    public static Task<OrderSeries> Find(NodeView view, string id, JournaledOrder? journaled)
+    {
+        var claims = new OrderClaims(id, journaled);
+        return view.Rounds.Ask(async () =>
+        {
+            if (journaled is not null) await journaled.LookUp(view);
+            if (await view.LookUp(claims) is { } whyBehind && claims.Undecided.Any()) throw new NodeException(whyBehind);
+            return await Read(id, claims.Describe(), (name, before) => LookUpRest(view, name, before));
+        });
+    }
+
+    /// <summary>Looks a rest up. After an order that is partly paid, a rest is too likely to believe a node that is behind.</summary>
+    public static async Task<OrderStatus> LookUpRest(NodeView view, string name, OrderStatus before)
+    {
+        var rest = new OrderClaims(name);
+        var (whyBehind, status) = (await view.LookUp(rest), rest.Describe());
+        var isDoubtful = status.State == OrderState.Open || (status.State, before.State) is (OrderState.Unknown, OrderState.PartlyPaid);
+        return whyBehind is not null && isDoubtful ? throw new NodeException(whyBehind) : status;
+    }
+
+    /// <summary>Returns the refusal of an order whose part has another final claim, with whom the id and its rests have paid.</summary>
+    public static async Task<PaymentException> Taken(NodeView view, OrderClaims claims, Claim claim)
+    {
+        var whole = (await Read(claims.Id, claims.Describe(), (name, before) => LookUpRest(view, name, before))).Whole;
+        var (failure, what) = claim.IsCancellation
+            ? (PaymentFailure.Cancelled, $"was cancelled{claim.Block.Describe()}, and")
+            : (PaymentFailure.OtherOrder, $"has a payment with other payees, amounts or sequence{claim.Block.Describe()}:");
+        return new($"{claims.Id} {what} {whole.Summarise()}") { Failure = failure, Order = whole };
+    }
 
     /// <summary>Reads on to the first rest without a claim, also past a cancelled one: version 0.15.0 may have paid a later one.</summary>
     /// <param name="id">The normalised id.</param>

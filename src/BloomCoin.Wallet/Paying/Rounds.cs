@@ -1,8 +1,6 @@
-using BloomCoin.Chain;
-
 namespace BloomCoin.Wallet.Paying;
 
-/// <summary>The one loop in which a call of a wallet repeats requests. Nothing below it repeats or pauses.</summary>
+/// <summary>Repeats the rounds of a call, and pauses between them. Nothing else in a wallet pauses.</summary>
 /// <remarks>
 /// The loop ends when no round has succeeded for <see cref="Patience"/>, or at its limit. Only one round, whose requests have time limits,
 /// and one pause can delay that. Without a limit, it goes on while a node says that the order waits for a block.
@@ -11,7 +9,8 @@ namespace BloomCoin.Wallet.Paying;
 /// <param name="time">The clock.</param>
 /// <param name="random">Varies the pauses.</param>
 /// <param name="write">Receives the reasons for a wait.</param>
-internal sealed class Rounds(IWalletNode node, TimeProvider time, Random random, Action<string>? write)
+/// <param name="cancellation">Ends the call.</param>
+internal sealed class Rounds(IWalletNode node, TimeProvider time, Random random, Action<string>? write, CancellationToken cancellation)
 {
     /// <summary>How long all rounds may fail. A silo restarts within seconds.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
@@ -41,25 +40,26 @@ internal sealed class Rounds(IWalletNode node, TimeProvider time, Random random,
     /// <summary>The time after which the loop ends.</summary>
     public TimeSpan Limit { get; init; } = TimeSpan.MaxValue;
 
-    /// <summary>Whether the call outlasts an outage, as it does once a transaction may have arrived.</summary>
-    public bool IsPatient { get; set; }
+    public CancellationToken Cancellation => cancellation;
 
     /// <summary>Whether this round asks all nodes, because one that is cut off may not know it yet.</summary>
     public bool AsksAll => _stalls % Cycle == Cycle - 1;
 
     public TimeSpan Elapsed => time.GetElapsedTime(_begun);
 
-    private bool HasTime => time.GetElapsedTime(_answered) < Patience && Elapsed < Limit;
+    /// <summary>How often this round may make a request in a row.</summary>
+    public int MostTries => AsksAll ? AllNodes : _failures < FewNodes ? FewNodes : 1;
+
+    public bool HasTime => time.GetElapsedTime(_answered) < Patience && Elapsed < Limit;
 
     /// <summary>Lets the next requests go to one node again.</summary>
     public void NoteProgress() => _stalls = 0;
 
-    /// <summary>Lets the next requests go to all nodes.</summary>
-    public void AskAll() => _stalls = Cycle - 1;
-
     /// <summary>Repeats a round until it is done. Returns false if the limit came first.</summary>
+    /// <param name="round">Makes one round.</param>
+    /// <param name="isPatient">Returns whether the call outlasts an outage, as it must once a transaction may have arrived.</param>
     /// <exception cref="NodeException">The last failure, if asking again does not help.</exception>
-    public async Task<bool> Repeat(Func<Task<Outcome>> round, CancellationToken cancellation)
+    public async Task<bool> Repeat(Func<Task<Outcome>> round, Func<bool>? isPatient = null)
     {
         (_answered, _failures) = (time.GetTimestamp(), 0);
         while (true)
@@ -71,13 +71,14 @@ internal sealed class Rounds(IWalletNode node, TimeProvider time, Random random,
                 var outcome = await round();
                 if (outcome == Outcome.Done) return true;
                 (_answered, _failures) = (time.GetTimestamp(), 0);
+                if (outcome == Outcome.Doubtful) _stalls = Cycle - 1;
                 if (outcome == Outcome.Waiting)
                 {
                     (pause, _stalls) = (Vary(UsualPause()) - time.GetElapsedTime(begun), _stalls + 1);
-                    if (Elapsed >= LongestPause) await ExplainWait(cancellation);
+                    if (Elapsed >= LongestPause) await ExplainWait();
                 }
             }
-            catch (NodeException failure) when (MayPass(failure, ++_failures))
+            catch (NodeException failure) when (MayPass(failure, ++_failures, isPatient?.Invoke() == true))
             {
                 Note($"{failure.Message}; trying again");
                 (pause, _stalls) = (PauseAfter(failure, _failures), _stalls + 1);
@@ -89,62 +90,15 @@ internal sealed class Rounds(IWalletNode node, TimeProvider time, Random random,
     }
 
     /// <summary>Repeats requests until they succeed.</summary>
-    public async Task<T> Ask<T>(Func<Task<T>> ask, CancellationToken cancellation)
+    public async Task<T> Ask<T>(Func<Task<T>> ask)
     {
         T answer = default!;
         var isAnswered = await Repeat(async () =>
         {
             answer = await ask();
             return Outcome.Done;
-        }, cancellation);
+        });
         return isAnswered ? answer : throw new NodeException(_note!);
-    }
-
-    /// <summary>
-    /// Makes a request several times in a row, so that a balancer gives it to several nodes. Returns at least one answer.
-    /// </summary>
-    /// <remarks>
-    /// The first answer of a current node is enough, unless the round <see cref="AsksAll"/>. An answer that says it is behind counts only
-    /// if no current node answers.
-    /// </remarks>
-    /// <param name="ask">Makes the request once.</param>
-    /// <param name="settles">Returns whether an answer is true whichever node has given it.</param>
-    public async Task<List<NodeAnswer<T>>> AskEach<T>(Func<Task<NodeAnswer<T>>> ask, Func<T, bool> settles)
-    {
-        var answers = new List<NodeAnswer<T>>();
-        for (var (tries, most) = (1, AsksAll ? AllNodes : _failures < FewNodes ? FewNodes : 1); tries <= most; tries++)
-        {
-            try
-            {
-                var answer = await ask();
-                if (settles(answer.Value) || (answer.WhyBehind is null && !AsksAll)) return [answer];
-                answers.Add(answer);
-            }
-            catch (NodeException failure) when (failure is { Outcome: null, IsLasting: false, IsCrowded: false }
-                && (answers.Count > 0 || (tries < most && (tries == 1 || HasTime))))
-            {
-                Note($"{failure.Message}; trying again");
-            }
-        }
-
-        return answers.FindAll(answer => answer.WhyBehind is null) is [_, ..] current ? current : answers;
-    }
-
-    /// <summary>Makes a request until a node answers it, but only a few times in a row.</summary>
-    public async Task<T> AskAny<T>(Func<Task<T>> ask) => (await AskEach(async () => new NodeAnswer<T>(await ask()), _ => true))[0].Value;
-
-    /// <summary>Waits at the node instead of pausing, and returns the block of a transaction if it is final by then.</summary>
-    public async Task<BlockPlaceFacts?> AwaitFinal(Hash256 txid, CancellationToken cancellation)
-    {
-        try
-        {
-            return await node.WaitUntilFinal(txid, LongestPause, cancellation);
-        }
-        catch (NodeException failure) when (failure is { IsLasting: false, IsCrowded: false })
-        {
-            Note($"{failure.Message}; trying again");   // a proxy may fail only this request
-            return null;
-        }
     }
 
     /// <summary>Tells a person why the call does not go on: each reason once, until another one replaces it.</summary>
@@ -155,7 +109,7 @@ internal sealed class Rounds(IWalletNode node, TimeProvider time, Random random,
     }
 
     /// <summary>Asks the node for its health, and writes the reasons if they have changed.</summary>
-    private async Task ExplainWait(CancellationToken cancellation)
+    private async Task ExplainWait()
     {
         if (write is null) return;
         string? reason;
@@ -174,9 +128,9 @@ internal sealed class Rounds(IWalletNode node, TimeProvider time, Random random,
         _trouble = trouble;
     }
 
-    private bool MayPass(NodeException failure, int failures) =>
+    private bool MayPass(NodeException failure, int failures, bool isPatient) =>
         !failure.IsLasting && !(failure.RetryAfter > Patience) && (HasTime || (failures == 1 && failure.Outcome is not null))
-        && (IsPatient || failures < Outage || failure.IsLag || failure is { IsOverload: true, IsPremature: false });
+        && (isPatient || failures < Outage || failure.IsLag || failure is { IsOverload: true, IsPremature: false });
 
     private TimeSpan PauseAfter(NodeException failure, int failures)
     {
@@ -200,6 +154,9 @@ internal enum Outcome
 
     /// <summary>The round has made progress, so the next one follows at once.</summary>
     Advanced,
+
+    /// <summary>Another node may know better, so the next round follows at once, and asks all nodes.</summary>
+    Doubtful,
 
     Done,
 }

@@ -29,9 +29,10 @@ internal sealed class SentJoins(IWalletNode node)
         }
     }
 
-    public Task<bool> IsAnyPending(CancellationToken cancellation) => IsPending(1, cancellation);
-
-    public Task<bool> IsBacklogFull(CancellationToken cancellation) => IsPending(MaxPending, cancellation);
+    public async Task<PendingJoins> FindPending(CancellationToken cancellation) =>
+        await IsPending(MaxPending, cancellation) ? PendingJoins.TooMany
+        : await IsPending(1, cancellation) ? PendingJoins.Some
+        : PendingJoins.None;
 
     /// <summary>Returns a line about the progress; null if the last line is recent.</summary>
     /// <param name="planned">The estimated number of coins to join.</param>
@@ -45,4 +46,12 @@ internal sealed class SentJoins(IWalletNode node)
 
     private async Task<bool> IsPending(int fromEnd, CancellationToken cancellation) =>
         _txids.Count >= fromEnd && await node.Find(_txids[^fromEnd], cancellation) is { Block: null };
+}
+
+/// <summary>How many joins of a call wait for a block.</summary>
+internal enum PendingJoins
+{
+    None,
+    Some,
+    TooMany,
 }

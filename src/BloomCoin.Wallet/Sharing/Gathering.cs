@@ -1,10 +1,13 @@
 namespace BloomCoin.Wallet.Sharing;
 
-/// <summary>The limit that all shared requests of a wallet have in common.</summary>
+/// <summary>The limits that all shared requests of a wallet have in common.</summary>
 internal static class Gathering
 {
     /// <summary>How many calls make a request of their own. A small load never waits for the requests of other calls.</summary>
     public const int MostAlone = 4;
+
+    /// <summary>How long a shared request holds up the next one. It may have reached a node that hangs.</summary>
+    public static readonly TimeSpan LongestHold = TimeSpan.FromSeconds(1);
 }
 
 /// <summary>Gathers the requests of many concurrent calls into a few. Thread-safe.</summary>
@@ -12,39 +15,43 @@ internal static class Gathering
 /// A shared request begins after all its calls have asked, so its answer is as recent as their own would be. Its failure is the failure of
 /// each. No call can cancel it, because the others need it; the time limit of every request ends it.
 /// </remarks>
+/// <param name="time">The clock.</param>
+/// <param name="mostAlone">How many calls make a request of their own.</param>
 /// <param name="most">The most items of one request.</param>
-/// <param name="askOne">Makes the request for one item.</param>
-/// <param name="askAll">Makes the request for several items. An item whose answer is null then gets a request of its own.</param>
-internal sealed class Gathering<TItem, TValue>(
-    int most, Func<TItem, CancellationToken, Task<NodeAnswer<TValue>>> askOne, Func<TItem[], Task<NodeAnswer<TValue>?[]>> askAll)
+/// <param name="ask">Makes the request, and returns an answer for each item.</param>
+internal sealed class Gathering<TItem, TAnswer>(
+    TimeProvider time, int mostAlone, int most, Func<TItem[], CancellationToken, Task<TAnswer[]>> ask)
 {
     private readonly Lock _lock = new();
     private readonly List<Call> _waiting = [];
     private int _alone;
     private bool _isSending;
 
-    public async Task<NodeAnswer<TValue>> Ask(TItem item, CancellationToken cancellation)
+    public async Task<TAnswer> Ask(TItem item, CancellationToken cancellation)
     {
         var (call, starts) = ((Call?)null, false);
         lock (_lock)
         {
-            if (_isSending || _alone >= Gathering.MostAlone)
+            if (_isSending || _alone >= mostAlone)
             {
                 _waiting.Add(call = new(item, cancellation));
                 (starts, _isSending) = (!_isSending, true);
             }
+            else
+            {
+                _alone++;
+            }
         }
 
         if (starts) _ = SendWaiting();
-        if (call is not null && await call.Answer.Task.WaitAsync(cancellation) is { } shared) return shared;
-        Interlocked.Increment(ref _alone);
+        if (call is not null) return await call.Answer.Task.WaitAsync(cancellation);
         try
         {
-            return await askOne(item, cancellation);
+            return (await ask([item], cancellation))[0];
         }
         finally
         {
-            Interlocked.Decrement(ref _alone);
+            lock (_lock) _alone--;
         }
     }
 
@@ -61,7 +68,8 @@ internal sealed class Gathering<TItem, TValue>(
                 if (!(_isSending = calls.Length > 0)) return;
             }
 
-            await Task.WhenAll(calls.Chunk(most).Select(Send));
+            await Task.WhenAll(calls.Chunk(most).Select(Send)).WaitAsync(Gathering.LongestHold, time)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         }
     }
 
@@ -69,7 +77,7 @@ internal sealed class Gathering<TItem, TValue>(
     {
         try
         {
-            var answers = await askAll(Array.ConvertAll(calls, call => call.Item));
+            var answers = await ask(Array.ConvertAll(calls, call => call.Item), CancellationToken.None);
             foreach (var (at, call) in calls.Index()) call.Answer.SetResult(answers[at]);
         }
         catch (Exception failure)
@@ -80,6 +88,6 @@ internal sealed class Gathering<TItem, TValue>(
 
     private sealed record Call(TItem Item, CancellationToken Cancellation)
     {
-        public TaskCompletionSource<NodeAnswer<TValue>?> Answer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource<TAnswer> Answer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 }

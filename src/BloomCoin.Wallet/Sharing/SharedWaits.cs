@@ -4,7 +4,7 @@ using BloomCoin.Wallet.Paying;
 namespace BloomCoin.Wallet.Sharing;
 
 /// <summary>Lets a few calls wait at the node. When one has its block, the others look their claims up. Thread-safe.</summary>
-internal sealed class SharedWaits
+internal sealed class SharedWaits(TimeProvider time)
 {
     private readonly Lock _lock = new();
 
@@ -14,14 +14,15 @@ internal sealed class SharedWaits
     /// <summary>The number of waits at the node, and the height of the last block that one has returned.</summary>
     private int _atNode, _height;
 
-    /// <inheritdoc cref="Rounds.AwaitFinal"/>
+    /// <summary>Waits a moment, and returns the block of a transaction if it is final by then.</summary>
     /// <param name="txid">The transaction.</param>
+    /// <param name="wait">Waits at the node.</param>
     /// <param name="lookUp">Returns the claim of the transaction's name.</param>
-    /// <param name="rounds">The loop of the call.</param>
     /// <param name="cancellation">Ends the wait.</param>
-    public async Task<BlockPlaceFacts?> AwaitFinal(Hash256 txid, Func<Task<Claim?>> lookUp, Rounds rounds, CancellationToken cancellation)
+    public async Task<BlockPlaceFacts?> AwaitFinal(
+        Hash256 txid, Func<Task<BlockPlaceFacts?>> wait, Func<Task<Claim?>> lookUp, CancellationToken cancellation)
     {
-        for (var (end, seen) = (rounds.Elapsed + Rounds.LongestPause, Volatile.Read(ref _height)); rounds.Elapsed < end;)
+        for (var (begun, seen) = (time.GetTimestamp(), Volatile.Read(ref _height)); time.GetElapsedTime(begun) < Rounds.LongestPause;)
         {
             Task? ended = null;
             bool isNews;
@@ -32,7 +33,7 @@ internal sealed class SharedWaits
                 else _atNode++;
             }
 
-            if (ended is null) return await AwaitAtNode(txid, rounds, cancellation);
+            if (ended is null) return await AwaitAtNode(wait);
             if (!isNews) await ended.WaitAsync(cancellation);
             else if (await lookUp() is { IsFinal: true } claim) return claim.Txid == txid ? claim.Block : null;
         }
@@ -40,12 +41,12 @@ internal sealed class SharedWaits
         return null;
     }
 
-    private async Task<BlockPlaceFacts?> AwaitAtNode(Hash256 txid, Rounds rounds, CancellationToken cancellation)
+    private async Task<BlockPlaceFacts?> AwaitAtNode(Func<Task<BlockPlaceFacts?>> wait)
     {
         BlockPlaceFacts? block = null;
         try
         {
-            return block = await rounds.AwaitFinal(txid, cancellation);
+            return block = await wait();
         }
         finally
         {

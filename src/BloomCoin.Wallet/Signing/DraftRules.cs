@@ -22,7 +22,7 @@ internal static class DraftRules
         return draft is { NewSigners: not null, ChangeNumber: null } ? Unnumbered
             : new PayoutEstimate([], 0, draft.Fee, usual, null).IsFeeAbsurd
                 ? $"its fee is {Amount.Format(draft.Fee)}, and {Amount.Format(usual)} would be enough"
-            : Funds.Check(draft.Content.Parts, draft.Content.Order);
+            : draft.Content.Order.FindFault(draft.Content.Parts.SelectMany(part => part.Payees));
     }
 
     /// <summary>Returns why the receipts of a draft do not prove its network, and that its earlier parts are paid.</summary>

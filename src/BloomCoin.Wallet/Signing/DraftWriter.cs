@@ -7,13 +7,13 @@ namespace BloomCoin.Wallet.Signing;
 
 /// <summary>Writes the transactions that an id still needs into a draft, with the proofs for a signer who has no node.</summary>
 /// <param name="payer">The wallet, which knows its network.</param>
+/// <param name="view">The call's view of the node.</param>
 /// <param name="id">The normalised id.</param>
-/// <param name="rounds">The loop.</param>
-/// <param name="cancellation">Ends the wait.</param>
-internal sealed class DraftWriter(Payer payer, string id, Rounds rounds, CancellationToken cancellation)
+internal sealed class DraftWriter(Payer payer, NodeView view, string id)
 {
     private readonly Hash256 _address = payer.Key.Address;
-    private readonly OrderClaims _claims = new(payer.Claims, id, journaled: null, rounds, cancellation);
+    private readonly OrderClaims _claims = new(id);
+    private readonly CancellationToken _cancellation = view.Rounds.Cancellation;
 
     /// <summary>Returns the draft of the parts that are not paid; null if all are.</summary>
     public async Task<OrderDraft?> Pay(WalletOrder order)
@@ -23,7 +23,7 @@ internal sealed class DraftWriter(Payer payer, string id, Rounds rounds, Cancell
         foreach (var (number, part) in parts.Index())
         {
             if (_claims[number] is not { } claim) return await Write(order, number, parts[number..]);
-            if (!claim.Pays(part, order.PaysAll)) throw await _claims.Taken(claim);
+            if (!claim.Pays(part, order.PaysAll)) throw await view.Rounds.Ask(() => OrderSeries.Taken(view, _claims, claim));
         }
 
         return null;
@@ -41,34 +41,36 @@ internal sealed class DraftWriter(Payer payer, string id, Rounds rounds, Cancell
     private static SignersFacts FactsOf(SignerSet signers) => new(signers.Threshold, [.. signers.Keys.Select(key => $"{key}")]);
 
     /// <summary>Returns when each part of the id has a final claim, or none.</summary>
-    private Task<bool> Settle() => rounds.Repeat(async () =>
+    private Task<bool> Settle() => view.Rounds.Repeat(async () =>
     {
-        await _claims.LookUp();
-        if (_claims.Open.FirstOrDefault() is not { } open) return Outcome.Done;
-        rounds.Note($"{id} has the transaction {open.Txid}: waiting until a block decides");
-        return await _claims.Await(open.Txid);
-    }, cancellation);
+        await view.LookUp(_claims);
+        if (_claims.Undecided.Where(number => _claims[number] is not null).Take(1).ToList() is not [var open]) return Outcome.Done;
+        view.Rounds.Note($"{id} has the transaction {_claims[open]!.Txid}: waiting until a block decides");
+        return await view.Await(_claims, open);
+    });
 
     private async Task<OrderDraft> Write(WalletOrder order, int first, List<OrderPart> parts)
     {
         OrderDraft? draft = null;
-        await rounds.Repeat(
-            async () => (draft = await TryWrite(order, first, parts)) is null ? Outcome.Waiting : Outcome.Done, cancellation);
+        await view.Rounds.Repeat(async () =>
+        {
+            var funds = await view.ReadFunds(parts[0].Mark.Name, order);
+            (draft, var shortfall) = await TryWrite(funds.List, order, first, parts);
+            if (shortfall is null) return Outcome.Done;
+            if (shortfall.Obstacle is null) return OrderStep.Doubt(funds)?.End() ?? throw new PaymentException(shortfall.Reason);
+            view.Rounds.Note($"{shortfall.Reason}: waiting for the next block");
+            return Outcome.Waiting;
+        });
         return draft!;
     }
 
-    /// <summary>Returns null while the coins or the signers wait for a block.</summary>
-    private async Task<OrderDraft?> TryWrite(WalletOrder order, int first, List<OrderPart> parts)
+    private async Task<(OrderDraft?, Shortfall?)> TryWrite(CoinList list, WalletOrder order, int first, List<OrderPart> parts)
     {
-        var available =
-            (await rounds.AskEach(() => payer.Node.GetFunds(_address, [parts[0].Mark.Name], cancellation), _ => false))[^1].Value;
-        if (available is { MustSpend: not null } or { MustWait: true })
-            throw new PaymentException(Marks.LacksRule);
-
-        var (cancels, (name, genesis)) = (parts[0].Mark.Digest == Marks.Cancelled, payer.Network!);
+        if (list.Facts.PendingSigners is not null) return (null, new(Keyring.SignersChange, Keyring.SignersChange));
+        var (cancels, (name, genesis)) = (parts[0].Mark.Digest == Marks.Cancelled, payer.Reads.Network!);
         DraftPayee[] payees = cancels || order.NewSigners is not null ? []
             : [.. order.Payees.Select(payee => new DraftPayee($"{payee.Address}", payee.Amount, payee.Reference))];
-        var signers = FactsOf(Keyring.ReadSigners(available.Signers, _address));
+        var signers = FactsOf(list.Signers);
         var file = new DraftFile(DraftFile.PresentFormat, name, genesis, $"{_address}", signers, id, first, payees, [], [], [])
         {
             Cancels = cancels ? true : null,
@@ -76,38 +78,26 @@ internal sealed class DraftWriter(Payer payer, string id, Rounds rounds, Cancell
             NewSigners = order.NewSigners is { } next ? FactsOf(next) : null,
         };
 
-        var funds = new Funds(available, new Keyring(_address, []), order, payer.Symbol, blockTime: null);
-        var steps = funds.Chain(parts, file.ComputeVersion(), out var refusal);
-        if (refusal is null && await payer.Node.HasVotes(Math.Max(available.Height, 1), cancellation))
+        var wish = new CoinWish(order, parts, new Keyring(_address, []), file.ComputeVersion()) { IsDraft = true };
+        var plan = CoinPlan.Of(list, wish, CoinStock.Idle);
+        if (plan.Shortfall is null && await payer.Node.HasVotes(Math.Max(list.Facts.Height, 1), _cancellation))
         {
-            var chosen = steps[0].Payment.Transaction.Inputs[0].Spends;
-            (var coin, var receipt, refusal) =
-                await FindProvedCoin(available.Outputs.Select(Funds.Convert).OrderBy(one => one.Output != chosen));
-            if (coin is { } other && other.Output != chosen)
-            {
-                funds.Required = [other];
-                steps = funds.Chain(parts, file.ComputeVersion(), out refusal);
-            }
-
+            var chosen = plan.Steps[0].Payment.Transaction.Inputs[0].Spends;
+            var (coin, receipt, shortfall) = await FindProvedCoin(list.Coins.OrderBy(one => one.Output != chosen));
+            if (shortfall is not null) return (null, shortfall);
+            if (coin?.Output != chosen) plan = CoinPlan.Of(list, wish with { Proof = coin }, CoinStock.Idle);
             file = file with { Receipt = receipt, Previous = first == 0 ? null : await ReadReceipt(_claims[first - 1]!.Txid) };
         }
 
-        if (refusal is { IsTemporary: false }) throw new PaymentException(refusal.Reason);
-        if (refusal is not null)
-        {
-            rounds.Note($"{refusal.Reason}: waiting for the next block");
-            return null;
-        }
-
-        if (await funds.CheckFee(steps.MaxBy(step => step.Length)!, payer.Node, cancellation) is { } cheap)
-            throw new PaymentException(cheap);
-        var transactions = steps.ConvertAll(step => step.Payment.Transaction);
+        if (plan.Shortfall is not null) return (null, plan.Shortfall);
+        if (await view.FindFeeFault(list, plan.Steps.MaxBy(step => step.Length)!) is { } cheap) throw new PaymentException(cheap);
+        var transactions = plan.Steps.Select(step => step.Payment.Transaction).ToList();
         file = file with { Transactions = transactions.ConvertAll(one => one.Bytes.ToArray()), Sources = await ReadSources(transactions) };
 
         // The signers will read these bytes, so the author is the first to learn what they would refuse.
         return OrderDraft.TryRead(file.ToBytes(), out var draft, out var fault)
-            && (fault = DraftRules.FindFault(draft, available.FeeRate)) is null
-                ? draft
+            && (fault = DraftRules.FindFault(draft, list.Facts.FeeRate)) is null
+                ? (draft, null)
                 : throw new PaymentException($"this order cannot be written into a draft: {fault}");
     }
 
@@ -117,7 +107,7 @@ internal sealed class DraftWriter(Payer payer, string id, Rounds rounds, Cancell
         var makers = transactions.SelectMany(transaction => transaction.Inputs, (_, input) => input.Spends.TxId);
         foreach (var txid in makers.Except(transactions.Select(transaction => transaction.Id)))
         {
-            sources.Add((await Read(txid)).Bytes.ToArray());
+            sources.Add((await payer.Reads.Read(txid, _cancellation)).Bytes.ToArray());
             if ((length += 2 * sources[^1].Length) > DraftFile.MaxLength)
                 throw new PaymentException("the transactions that have made the coins are too long for a draft: pay in smaller orders");
         }
@@ -125,26 +115,23 @@ internal sealed class DraftWriter(Payer payer, string id, Rounds rounds, Cancell
         return sources;
     }
 
-    private async Task<Transaction> Read(Hash256 txid) =>
-        await payer.Node.Read(txid, cancellation) ?? throw NodeException.Lag($"the node lacks transaction {txid}");
-
     /// <summary>Returns the first coin that proves the network: by its receipt, or because it exists from the start.</summary>
-    private async Task<(SpendableCoin? Coin, Receipt? Receipt, FundsRefusal? Refusal)> FindProvedCoin(IEnumerable<SpendableCoin> coins)
+    private async Task<(SpendableCoin? Coin, Receipt? Receipt, Shortfall? Shortfall)> FindProvedCoin(IEnumerable<SpendableCoin> coins)
     {
         var mayCome = false;
         foreach (var coin in coins.DistinctBy(coin => coin.Output.TxId))
         {
             var txid = coin.Output.TxId;
             if (await FindReceipt(txid, withSource: false) is { } receipt) return (coin, receipt with { Source = null }, null);
-            if ((await Read(txid)).IsGenesis) return (coin, null, null);
+            if ((await payer.Reads.Read(txid, _cancellation)).IsGenesis) return (coin, null, null);
 
             // Only a coin from before the first votes stays without a receipt.
-            mayCome = mayCome || (await payer.Node.Find(txid, cancellation))?.Block is not { } block || !block.IsFinal()
-                || await payer.Node.HasVotes(block.Height, cancellation);
+            mayCome = mayCome || (await payer.Node.Find(txid, _cancellation))?.Block is not { } block || !block.IsFinal()
+                || await payer.Node.HasVotes(block.Height, _cancellation);
         }
 
         var advice = mayCome ? "" : ": pay the address one unit, and write the draft again";
-        return (null, null, new($"no coin of the address has a receipt{advice}", IsTemporary: mayCome));
+        return (null, null, new($"no coin of the address has a receipt{advice}", mayCome ? "no coin has a receipt yet" : null));
     }
 
     private async Task<Receipt> ReadReceipt(Hash256 txid) =>
@@ -154,7 +141,7 @@ internal sealed class DraftWriter(Payer payer, string id, Rounds rounds, Cancell
     {
         try
         {
-            return await payer.Node.GetReceipt(txid, withSource, cancellation);
+            return await payer.Node.GetReceipt(txid, withSource, _cancellation);
         }
         catch (NodeException missing) when (missing.Status == HttpStatusCode.NotFound)
         {

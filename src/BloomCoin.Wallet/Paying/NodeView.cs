@@ -1,0 +1,184 @@
+using BloomCoin.Chain;
+using BloomCoin.Keys;
+using BloomCoin.Wallet.Sharing;
+
+namespace BloomCoin.Wallet.Paying;
+
+/// <summary>Reads the node for one call, and decides what to believe of answers that may come from several nodes.</summary>
+internal sealed class NodeView(SharedReads reads, Rounds rounds)
+{
+    private readonly CancellationToken _cancellation = rounds.Cancellation;
+
+    public IWalletNode Node => reads.Node;
+
+    public Rounds Rounds => rounds;
+
+    /// <summary>
+    /// Makes a request several times in a row, so that a balancer gives it to several nodes. Returns at least one answer.
+    /// </summary>
+    /// <remarks>
+    /// The first answer of a current node is enough, unless the round asks all. An answer that says it is behind counts only if no current
+    /// node answers.
+    /// </remarks>
+    /// <param name="ask">Makes the request once.</param>
+    /// <param name="settles">Returns whether an answer is true whichever node has given it.</param>
+    public async Task<List<NodeAnswer<T>>> AskEach<T>(Func<Task<NodeAnswer<T>>> ask, Func<T, bool> settles)
+    {
+        var answers = new List<NodeAnswer<T>>();
+        for (var (tries, most) = (1, rounds.MostTries); tries <= most; tries++)
+        {
+            try
+            {
+                var answer = await ask();
+                if (settles(answer.Value) || (answer.WhyBehind is null && !rounds.AsksAll)) return [answer];
+                answers.Add(answer);
+            }
+            catch (NodeException failure) when (failure.MaySpareOtherNodes
+                && (answers.Count > 0 || (tries < most && (tries == 1 || rounds.HasTime))))
+            {
+                rounds.Note($"{failure.Message}; trying again");
+            }
+        }
+
+        return answers.FindAll(answer => answer.WhyBehind is null) is [_, ..] current ? current : answers;
+    }
+
+    /// <summary>Makes a request until a node answers it, but only a few times in a row.</summary>
+    public async Task<T> AskAny<T>(Func<Task<T>> ask) => (await AskEach(async () => new NodeAnswer<T>(await ask()), _ => true))[0].Value;
+
+    /// <summary>Returns the answer of a current node.</summary>
+    /// <exception cref="NodeException">Each node says that it is behind.</exception>
+    public async Task<T> AskCurrent<T>(Func<Task<NodeAnswer<T>>> ask)
+    {
+        var (value, whyBehind) = (await AskEach(ask, _ => false))[^1];
+        return whyBehind is null ? value : throw new NodeException(whyBehind);
+    }
+
+    /// <summary>Returns the claims that a current node has of some names.</summary>
+    public Task<Claim?[]> FindClaims(UInt128[] names) => AskCurrent(() => reads.FindClaims(names, _cancellation));
+
+    /// <summary>Returns the coins for an order, with the claim of a name.</summary>
+    /// <remarks>The list with the most blocks counts. Among those, a node without the claim comes first: it needs a transaction.</remarks>
+    public async Task<FundsFacts> ReadFunds(UInt128 name, WalletOrder order)
+    {
+        var isOfAll = rounds.AsksAll;
+        var answers = await AskEach(async () =>
+        {
+            var ((list, claim), whyBehind) = await reads.FindFunds(name, mayRefuse: isOfAll, _cancellation);
+            var isBehind = whyBehind is null && reads.IsBehind(list.Facts.Height);
+            var funds = new FundsFacts(name, list, claim) { WhyBehind = whyBehind, IsBehind = isBehind, IsOfAll = isOfAll };
+            return new NodeAnswer<FundsFacts>(funds, isBehind ? "the node is behind another one" : whyBehind);
+        }, funds => funds.Claim?.IsFinal == true);
+        var best = answers.Select(answer => answer.Value)
+            .MaxBy(funds => (funds.List.Facts.Height, funds.Claim is null, funds.List.Facts.Available))!;
+        return best.List.HasUnlisted && (order.PaysAll || best.List.Listed < 2 * Funds.Sum(order.Payees))
+            ? best with { BlockTime = await AskAny(() => Node.FindBlockTime(_cancellation)) }
+            : best;
+    }
+
+    /// <summary>Makes a plan that nobody submits now. It has a shortfall only if all nodes were asked, and a current one agrees.</summary>
+    public async Task<(CoinList List, CoinPlan Plan)> Plan(UInt128 name, WalletOrder order, Func<FundsFacts, CoinPlan> make)
+    {
+        (CoinList, CoinPlan) result = default;
+        await rounds.Repeat(async () =>
+        {
+            var funds = await ReadFunds(name, order);
+            var plan = make(funds);
+            result = (funds.List, plan);
+            return plan.Shortfall is null ? Outcome.Done : OrderStep.Doubt(funds)?.End() ?? Outcome.Done;
+        });
+        return result;
+    }
+
+    /// <summary>Returns why nodes would refuse the fee of a transaction; null if the fee is high enough.</summary>
+    public async Task<string?> FindFeeFault(CoinList list, CoinStep step)
+    {
+        var (rate, fee) = (list.Facts.FeeRate ?? 0, step.Payment.Fee);
+        var due = PaymentFee.PerByte(rate).For(step.Length);
+
+        // A network without a rate takes any fee, although its nodes advise the default rate.
+        return fee < due && (rate != Payment.DefaultFeeRate || await AskAny(() => Node.HasFeeRate(list.Facts.Height + 1, _cancellation)))
+            ? $"the fee is too low: it is {fee} units, and {step.Length} bytes cost {due} at this network's fee rate of {rate}"
+            : null;
+    }
+
+    /// <summary>Looks up all parts that are not final. Returns why the answers may be out of date; null if they are current.</summary>
+    /// <remarks>A claim that is not final counts only if each node has it, because a node that has it may be cut off.</remarks>
+    public async Task<string?> LookUp(OrderClaims claims)
+    {
+        string? whyBehind = null;
+        for (var next = 0; !claims.IsJournaled && next < Math.Max(claims.Count, 1);)
+        {
+            var count = Math.Max(claims.Count, 1);
+            int[] numbers = [.. Enumerable.Range(next, count - next).Where(at => claims[at]?.IsFinal != true).Take(SharedReads.MaxNames)];
+            if (numbers is not [.., var last]) break;
+            var names = Array.ConvertAll(numbers, claims.NameOf);
+            var answers = await AskEach(
+                () => reads.FindClaims(names, _cancellation), found => Array.TrueForAll(found, claim => claim?.IsFinal == true));
+            foreach (var (at, number) in numbers.Index())
+            {
+                var seen = answers.ConvertAll(answer => answer.Value[at]);
+                await Note(claims, number, seen.Find(claim => claim?.IsFinal == true) ?? (seen.Contains(null) ? null : seen[^1]));
+            }
+
+            // Newly found parts are asked together with the first, so that one node describes them all.
+            (next, whyBehind) = (claims.Count > count ? 0 : last + 1, whyBehind ?? answers[0].WhyBehind);
+        }
+
+        return whyBehind;
+    }
+
+    /// <summary>Takes note of the claim of a part, and reads its transaction unless that is known.</summary>
+    public async Task Note(OrderClaims claims, int number, Claim? claim) => claims.Set(number, claim switch
+    {
+        not { Transaction: null } => claim,
+        _ when claims[number] is { } known && known.Txid == claim.Txid =>
+            claim with { Transaction = known.Transaction, Fee = claim.Fee ?? known.Fee },
+        _ => claim with { Transaction = await AskAny(() => reads.Read(claim.Txid, _cancellation)) },
+    });
+
+    /// <summary>Waits a moment until the claim of a part is final. The node's answer then saves a look-up.</summary>
+    public async Task<Outcome> Await(OrderClaims claims, int number)
+    {
+        var (claim, name) = (claims[number]!, claims.NameOf(number));
+        var block = await reads.Waits.AwaitFinal(
+            claim.Txid, () => AwaitFinal(claim.Txid), async () => (await AskAny(() => reads.FindClaims([name], _cancellation))).Value[0],
+            _cancellation);
+        if (block is null) return Outcome.Waiting;
+        claims.Set(number, claim with { Block = block });
+        return Outcome.Advanced;
+    }
+
+    /// <summary>Waits at the node instead of pausing, and returns the block of a transaction if it is final by then.</summary>
+    public async Task<BlockPlaceFacts?> AwaitFinal(Hash256 txid)
+    {
+        try
+        {
+            return await Node.WaitUntilFinal(txid, Rounds.LongestPause, _cancellation);
+        }
+        catch (NodeException failure) when (failure is { IsLasting: false, IsCrowded: false })
+        {
+            rounds.Note($"{failure.Message}; trying again");   // a proxy may fail only this request
+            return null;
+        }
+    }
+}
+
+/// <summary>What a call has learned about the coins, and how far it may believe that.</summary>
+/// <param name="Name">The name that was looked up with them.</param>
+/// <param name="List">The coins.</param>
+/// <param name="Claim">The claim of the name; null if it has none.</param>
+internal sealed record FundsFacts(UInt128 Name, CoinList List, Claim? Claim = null)
+{
+    /// <inheritdoc cref="NodeAnswer{T}.WhyBehind"/>
+    public string? WhyBehind { get; init; }
+
+    /// <summary>Whether another node has shown more blocks.</summary>
+    public bool IsBehind { get; init; }
+
+    /// <summary>Whether all nodes were asked. One that is cut off may not know it yet.</summary>
+    public bool IsOfAll { get; init; }
+
+    /// <inheritdoc cref="CoinWish.BlockTime"/>
+    public TimeSpan? BlockTime { get; init; }
+}
