@@ -45,6 +45,19 @@ public sealed partial class SourceTests
         where !directives.SequenceEqual(directives.OrderBy(PlaceOfUsing))
         select Repository.PathOf(file));
 
+    // The analyzers of style check this too, but would add a third to the time of all analyzers.
+    [Fact]
+    public void A_namespace_has_no_braces_and_follows_the_using_directives() => Rule.Check(
+        "A namespace has no braces, and follows the using directives.", "Run ./dev format.",
+        SourcesAndTests().Where(file => HasMisplacedNamespace(File.ReadAllText(file.FullName))).Select(Repository.PathOf));
+
+    [Theory]
+    [InlineData("using System;\nnamespace One;\nclass Two { void Run() { using var three = Open(); } }", false)]
+    [InlineData("using System;\nConsole.WriteLine();", false)]
+    [InlineData("namespace One;\nusing System;", true)]
+    [InlineData("namespace One { class Two; }", true)]
+    public void A_misplaced_namespace_is_found(string source, bool isMisplaced) => Assert.Equal(isMisplaced, HasMisplacedNamespace(source));
+
     [Fact]
     public void No_regular_expression_has_a_time_limit() => Rule.Check(
         "A regular expression has no time limit, because a pause of the process would count towards it.",
@@ -105,6 +118,9 @@ public sealed partial class SourceTests
     private static IEnumerable<FileInfo> SourcesAndTests() => Repository.Root.EnumerateDirectories()
         .Where(folder => folder.Name is "src" or "tests")   // data may contain folders that only PostgreSQL can read
         .SelectMany(Repository.SourcesIn);
+
+    private static bool HasMisplacedNamespace(string source) => CSharpSyntaxTree.ParseText(source).GetRoot().ChildNodes()
+        .Any(node => node is NamespaceDeclarationSyntax or FileScopedNamespaceDeclarationSyntax { Usings.Count: > 0 });
 
     private static IEnumerable<string> Matching(Regex pattern) =>
         from file in Texts
