@@ -8,7 +8,11 @@ namespace BloomCoin.Testing;
 /// <summary>A temporary PostgreSQL server with its data and socket in a temporary folder. It stops when it is disposed or when this process dies.</summary>
 internal sealed class PostgreSqlProcess : IAsyncDisposable
 {
+    private const string Prefix = "bloom-postgres-";
     private const int PortAttempts = 8;
+
+    /// <summary>The space for the servers of a run, whose tests create hundreds of databases of 8 MB.</summary>
+    private const int Gibibytes = 7;
 
     /// <summary>
     /// Runs the server ($2...) until it exits or this process closes the script's standard input, then deletes the server's folder ($1). The system
@@ -47,7 +51,7 @@ internal sealed class PostgreSqlProcess : IAsyncDisposable
         string? output = null;
         for (var attempt = 0; attempt < PortAttempts; attempt++)
         {
-            var folder = Directory.CreateTempSubdirectory("bloom-postgres-").FullName;
+            var folder = CreateFolder().FullName;
             if (Environment.IsPrivilegedProcess)
                 await Process.Start("chown", ["postgres", folder]).WaitForExitAsync();
             if (primary is null)
@@ -105,6 +109,11 @@ internal sealed class PostgreSqlProcess : IAsyncDisposable
         await _shell.WaitForExitAsync();
         _shell.Dispose();
     }
+
+    /// <summary>A benchmark measures the disk too. A test would only wait for it, above all while it deletes the databases.</summary>
+    private static DirectoryInfo CreateFolder() => Xunit.TestContext.Current.TestAssembly is null
+        ? Directory.CreateTempSubdirectory(Prefix)
+        : StoreFolder.Create(Prefix, Gibibytes);
 
     private static string[] ChildrenOf(int process) =>
         File.ReadAllText(string.Create(CultureInfo.InvariantCulture, $"/proc/{process}/task/{process}/children")).Split(' ', StringSplitOptions.RemoveEmptyEntries);
