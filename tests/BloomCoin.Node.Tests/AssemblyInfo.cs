@@ -17,7 +17,10 @@ namespace BloomCoin.Node.Tests;
 public sealed class LongestFirst : ITestCollectionOrderer
 {
     private static readonly string[] Longest =
-        [SiloCluster.OneAtATime, SiloCluster.OnSeparateHosts, nameof(Web.ShopNode), nameof(KillTests)];
+    [
+        SiloCluster.OneAtATime, SiloCluster.OnSeparateHosts, Waiting.First, Waiting.Second, nameof(Web.ShopNode), nameof(KillTests),
+        nameof(Released.ReleasedDataTests),
+    ];
 
     /// <summary>The tests in these folders are short and hardly wait, so they keep the processors busy until the end.</summary>
     private static readonly string[] Shortest = [".Startup.", ".Configuration.", ".Mining.", ".Corruption."];

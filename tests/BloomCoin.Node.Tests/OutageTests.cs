@@ -12,6 +12,7 @@ namespace BloomCoin.Node.Tests;
 
 /// <summary>A node whose database becomes unavailable and returns.</summary>
 [Trait("Needs", "Time")]
+[Collection(Waiting.Second)]
 public sealed class OutageTests(PostgreSqlServer server)
 {
     private static readonly TimeSpan Outage = TimeSpan.FromSeconds(6);

@@ -7,6 +7,7 @@ namespace BloomCoin.Node.Tests.Cluster;
 
 /// <summary>The database takes the write of the probe, but not a write to another table.</summary>
 [Trait("Needs", "Time"), Trait("Needs", "PostgreSQL")]
+[Collection(Waiting.First)]
 public sealed class FailingCallsTests(PostgreSqlServer server)
 {
     [Fact]

@@ -5,6 +5,7 @@ using Npgsql;
 namespace BloomCoin.Node.Tests.Cluster;
 
 [Trait("Needs", "Time"), Trait("Needs", "PostgreSQL")]
+[Collection(Waiting.First)]
 public sealed class StopDeadlineTests(PostgreSqlServer server)
 {
     [Fact]

@@ -10,6 +10,7 @@ namespace BloomCoin.Node.Tests.Finality;
 /// <summary>A sealer that finds no blocks does not take that for the first start of its network (spec/finality 4).</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Trait("Needs", "Time")]
+[Collection(Waiting.First)]
 public sealed class EmptyStoreTests(PostgreSqlServer server)
 {
     private const string Waits = "does not begin a new chain";

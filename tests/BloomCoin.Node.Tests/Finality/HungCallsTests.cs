@@ -14,6 +14,7 @@ namespace BloomCoin.Node.Tests.Finality;
 /// Calls that never return, and never time out. Two sealers need each other, so each payment is sealed, relayed and voted on.
 /// </summary>
 [UnsupportedOSPlatform("windows"), Trait("Needs", "Time")]   // a key file is protected by its mode
+[Collection(Waiting.Second)]
 public sealed class HungCallsTests : IIncomingGrainCallFilter, IAsyncDisposable
 {
     /// <summary>The methods that carry payments, blocks and votes, or that keep the miner running.</summary>

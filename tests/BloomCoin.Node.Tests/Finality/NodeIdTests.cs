@@ -10,6 +10,7 @@ namespace BloomCoin.Node.Tests.Finality;
 /// <summary>A sealer waits for each node itself (spec/finality 4.3). All nodes have one IP address, which is not trusted.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Trait("Needs", "Time")]
+[Collection(Waiting.First)]
 public sealed class NodeIdTests : IAsyncDisposable
 {
     private const int Sealer = 0, Standby = 1, Shop = 2, Kiosk = 3;

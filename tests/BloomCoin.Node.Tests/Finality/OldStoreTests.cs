@@ -8,6 +8,7 @@ namespace BloomCoin.Node.Tests.Finality;
 /// <summary>A sealer whose store has gone back in time notices that, and undoes nothing final (spec/finality 4).</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Trait("Needs", "Time")]
+[Collection(Waiting.First)]
 public sealed class OldStoreTests
 {
     private const int Forgetful = 0, Down = 1, Witness = 2;

@@ -12,6 +12,7 @@ namespace BloomCoin.Node.Tests.Finality;
 /// </summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Trait("Needs", "Time")]
+[Collection(Waiting.Second)]
 public sealed class OnlySealerTests : IAsyncDisposable
 {
     private const int Other = 0, Sealer = 1;   // the sealer has the other node in Bloom:Gateway:Connect

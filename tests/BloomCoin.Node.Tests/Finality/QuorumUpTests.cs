@@ -9,6 +9,7 @@ namespace BloomCoin.Node.Tests.Finality;
 /// <summary>While a quorum runs, neither a payment that a peer has dropped nor a wrong clock makes payments wait for long.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Trait("Needs", "Time")]
+[Collection(Waiting.Second)]
 public sealed class QuorumUpTests
 {
     [Fact]

@@ -11,6 +11,7 @@ namespace BloomCoin.Node.Tests.Finality;
 /// <remarks>SealerLinkTests and OutboundPeersTests of the gateway check how soon, on a fake clock.</remarks>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Trait("Needs", "Time")]
+[Collection(Waiting.Second)]
 public sealed class SealerConnectionTests
 {
     [Fact]

@@ -11,6 +11,7 @@ namespace BloomCoin.Node.Tests.Finality;
 /// <summary>A key moves to a standby and back, by the steps of recovery.md. No address is trusted, and nobody resumes.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Trait("Needs", "Time")]
+[Collection(Waiting.Second)]
 public sealed partial class StandbyTests
 {
     private const int First = 0;

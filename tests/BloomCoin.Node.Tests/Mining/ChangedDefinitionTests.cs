@@ -12,6 +12,7 @@ namespace BloomCoin.Node.Tests.Mining;
 /// <summary>The definition file changes while the nodes run (spec/networks 1).</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Trait("Needs", "Time")]
+[Collection(Waiting.First)]
 public sealed class ChangedDefinitionTests
 {
     [Fact]

@@ -9,6 +9,7 @@ namespace BloomCoin.Node.Tests.Mining;
 /// <summary>News are pushed, so a node with nothing to do makes no grain calls but its heartbeats (docs/architecture.md).</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Trait("Needs", "Time")]
+[Collection(Waiting.First)]
 public sealed class IdleNodeTests(PostgreSqlServer server)
 {
     private const int Beats = 4;

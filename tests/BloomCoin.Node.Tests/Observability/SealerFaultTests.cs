@@ -9,6 +9,7 @@ namespace BloomCoin.Node.Tests.Observability;
 /// <summary>A network of three sealers goes on without one of them, and stops without two (spec/networks 2). Everybody can see what is wrong with its sealers.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Trait("Needs", "Time")]
+[Collection(Waiting.Second)]
 public sealed class SealerFaultTests
 {
     private const string Waits = "because the chain waits for another sealer: 2 of 3 must run";

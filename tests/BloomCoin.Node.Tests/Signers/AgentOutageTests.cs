@@ -14,6 +14,7 @@ namespace BloomCoin.Node.Tests.Signers;
 /// <summary>Networks with fast blocks whose first sealer has its key in OpenSSH's agent.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Trait("Needs", "Time"), Trait("Needs", "SshAgent"), NeedsLinux("ssh-agent")]
+[Collection(Waiting.Second)]
 public sealed class AgentOutageTests : IAsyncLifetime
 {
     private readonly AgentProcess _agent = new();
