@@ -69,7 +69,7 @@ public sealed record AvailableFacts(
     [JsonPropertyName("must_spend")]
     public AvailableOutputFacts? MustSpend { get; init; }
 
-    /// <summary>True if the payer must not sign an order, because blocks of this network may still repeat a claim; otherwise null.</summary>
+    /// <summary>True if the payer must not sign an order, because the network's blocks may still repeat a claim; otherwise null.</summary>
     [JsonPropertyName("must_wait")]
     public bool? MustWait { get; init; }
 

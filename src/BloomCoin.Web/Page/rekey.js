@@ -157,7 +157,7 @@ function showChange(steps, key, change, signers, onStored) {
   const button = make("button", { type: "button", id: "rekey-now", className: "primary", onclick }, label);
   replace(steps, [state, others.length > 0 && [
     make("p", { className: "sentence warning" }, "These other keys lose their power too. To keep any of them, use bloom signers instead."),
-    listKeys({ threshold: 1, keys: others }, true),
+    listKeys({ keys: others }, true),
   ], button, problem]);
   return steps;
 }

@@ -16,7 +16,8 @@ public sealed class AdoptedClaimsTests
     [Fact]
     public async Task No_order_is_paid_until_one_amendment_is_adopted_and_an_earlier_claim_counts_afterwards()
     {
-        await using var network = new RelayedNetwork(nodes: 2, all => all with { Sealers = [all.Sealers[0]], Quorum = 1, HasClaims = false });
+        await using var network =
+            new RelayedNetwork(nodes: 2, all => all with { Sealers = [all.Sealers[0]], Quorum = 1, HasClaims = false });
         await network.Start(network.All);
         var (payer, name) = (network.Files.Keys[0], Mark.ToText(Order.Name));
         Assert.Contains("bloom network propose --signers", (await Bloom.Run(network[0], "status")).Line);

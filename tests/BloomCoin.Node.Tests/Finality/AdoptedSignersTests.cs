@@ -15,7 +15,8 @@ public sealed class AdoptedSignersTests
     [Fact]
     public async Task After_one_amendment_an_address_replaces_its_key_on_all_nodes_and_the_old_key_is_told_why()
     {
-        await using var network = new RelayedNetwork(nodes: 3, all => all with { Sealers = [all.Sealers[0]], Quorum = 1, HasClaims = false });
+        await using var network =
+            new RelayedNetwork(nodes: 3, all => all with { Sealers = [all.Sealers[0]], Quorum = 1, HasClaims = false });
         await network.Start(0, 1);
         using var next = PrivateKey.Generate();
         var (payer, signers) = (network.Files.Keys[0], SignerSet.Of(next.Address));
