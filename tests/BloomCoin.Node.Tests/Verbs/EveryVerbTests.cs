@@ -57,6 +57,7 @@ public sealed class EveryVerbTests(PostgreSqlServer server)
             new("rekey", [key, key], 2), new("signers", [key, Address, "--threshold", "1", "--draft", blocks + ".json"], 1),
             new("sign", [key, key], 2), new("submit", [key], 2),
             new("export", [blocks]), new("import", [blocks]), new("backup", [blocks + ".backup"], 1) { IsRestricted = true },
+            new("payments", [blocks + ".csv", "--through", "0"]),
             new("nodes", []) { HasJson = true, IsRestricted = true }, new("forget", [Stranger], 1) { IsRestricted = true },
             new("lost", [Stranger, "--yes"], 1) { IsRestricted = true },
             new("resume", ["--yes"]) { IsRestricted = true }, new("completion", ["bash"]), new("network", ["show"]) { HasJson = true },

@@ -7,6 +7,7 @@ using BloomCoin.Keys;
 using BloomCoin.Node.Tests.Cluster;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Node.Tests.Verbs;
+using BloomCoin.Wallet;
 
 namespace BloomCoin.Node.Tests.Web;
 
@@ -29,6 +30,7 @@ public sealed class ApiEverywhereTests(PostgreSqlServer server)
         client.Document = await ApiDocument.Read(client);
         await Transfer(client);
         await Explore(client);
+        await Audit(proxy.Address);
         await Pay(client);
         await Operate(client);
         Assert.Equal(2, (await client.Get("status", ApiJson.Default.StatusFacts)).Silos.Count);
@@ -98,6 +100,18 @@ public sealed class ApiEverywhereTests(PostgreSqlServer server)
         Assert.Equal(whole.Transactions[1].Txid, Assert.Single(part.Transactions).Txid);
         Assert.Equal("address", (await node.Get($"search?q={payment.To}", ApiJson.Default.SearchFacts)).Kind);
         Assert.Equal(HttpStatusCode.NotFound, await node.Status(HttpMethod.Get, $"search?q={new string('a', 64)}"));
+    }
+
+    /// <summary>The table of all payments explains each balance.</summary>
+    private static async Task Audit(Uri node)
+    {
+        using var api = new NodeApi(node, Token, TimeProvider.System);
+        var end = TestContext.Current.CancellationToken;
+        var rows = await api.ReadPayments(through: ReferenceChain.TipHeight, cancellation: end).ToListAsync(end);
+        foreach (var (address, balance) in ReferenceBalances.ByAddress)
+            Assert.Equal((long)balance, Sum(row => row.Payee == address) - Sum(row => row.Payer == address));
+
+        long Sum(Func<PaymentRow, bool> counts) => rows.Where(counts).Sum(row => (long)row.Amount);
     }
 
     /// <summary>The table of an address has the columns that a spreadsheet shows, and its amounts add up to the balance.</summary>

@@ -56,7 +56,7 @@ public sealed class ReadersTests : IIncomingGrainCallFilter, IAsyncLifetime
         [
             "blocks/2", "blocks/2/raw", "blocks/raw", $"addresses/{Shop}/history", $"addresses/{Shop}/unspent",
             $"addresses/{Shop}/available", $"addresses/{Shop}/statement.csv", $"addresses/{Shop}/history.csv",
-            $"transactions/{_payments[0].Id}/receipt",
+            $"transactions/{_payments[0].Id}/receipt", "payments.csv?through=0",
         ];
         foreach (var route in routes)
         {
@@ -125,6 +125,8 @@ public sealed class ReadersTests : IIncomingGrainCallFilter, IAsyncLifetime
             (nameof(IBlockReaderGrain), _) => true,
             (nameof(ILedgerGrain), nameof(ILedgerGrain.GetHistory)) =>
                 Shop.Equals(context.Request.GetArgument(0)) && context.Request.GetArgument(2) is > 1,
+            (nameof(ILedgerGrain), nameof(ILedgerGrain.ListBlocks)) =>   // the time of the table's last block
+                (context.Request.GetArgument(0), context.Request.GetArgument(1)) is (0, 1),
             (nameof(ILedgerGrain), "GetBlockAt" or "GetUnspent" or "GetAvailable" or "FindBlockOf") => true,
             _ => false,
         };
