@@ -3,6 +3,7 @@ using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
 using System.Diagnostics;
 using System.Globalization;
+using System.IO.Pipelines;
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
@@ -101,7 +102,7 @@ internal static class PaymentTable
         }
     }
 
-    private static void Write(PaymentRow row, IBufferWriter<byte> text)
+    private static void Write(PaymentRow row, PipeWriter text)
     {
         var (json, shown) = row.Reference is { } reference ? (JsonCell(reference), HistoryTable.TextCell($"'{reference}")) : ("", "");
         var fits = Utf8.TryWrite(
