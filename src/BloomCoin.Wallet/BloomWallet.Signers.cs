@@ -21,7 +21,7 @@ public sealed partial class BloomWallet
     /// <exception cref="PaymentException">
     /// The network lacks the rule, the address has no coin, the old key cannot sign alone or is a node's, or the new key was used before.
     /// </exception>
-    /// <exception cref="SignerException">The external signer of one of the keys has failed.</exception>
+    /// <exception cref="SignerException">The agent of one of the keys has failed.</exception>
     public Task Rekey(PrivateKey newKey, CancellationToken cancellation = default) =>
         Rekey(newKey, isGenerated: false, _ => Task.CompletedTask, cancellation);
 
@@ -35,7 +35,7 @@ public sealed partial class BloomWallet
     /// <exception cref="PaymentException">
     /// The network lacks the rule, the coins or the keys are too few, or a signer is an address with other signers.
     /// </exception>
-    /// <exception cref="SignerException">The external signer of one of the keys has failed.</exception>
+    /// <exception cref="SignerException">The agent of one of the keys has failed.</exception>
     public async Task ChangeSigners(SignerSet signers, IEnumerable<PrivateKey> newKeys, CancellationToken cancellation = default)
     {
         if (await PlanChange(Keyring.Validate(signers), keys => keys.FindAddress(signers), cancellation) is not { } plan) return;

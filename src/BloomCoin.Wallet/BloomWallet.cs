@@ -108,7 +108,7 @@ public sealed partial class BloomWallet : IDisposable
     /// The order cannot be paid, the id is cancelled or has another order, or the node has failed for a minute.
     /// </exception>
     /// <exception cref="NodeException">The node does not answer. This call has submitted nothing that can still be paid.</exception>
-    /// <exception cref="SignerException">The external signer of the key has failed.</exception>
+    /// <exception cref="SignerException">The agent of the key has failed.</exception>
     /// <exception cref="InvalidDataException">The journal is damaged.</exception>
     public Task<Payout> Pay(string id, WalletOrder order, CancellationToken cancellation = default) =>
         Run(id, order, TimeSpan.MaxValue, withReceipts: true, cancellation);

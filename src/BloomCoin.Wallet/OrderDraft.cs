@@ -140,7 +140,7 @@ public sealed class OrderDraft : IEncodedValue<OrderDraft>
     /// <summary>Returns the draft with the signatures of a key, whatever address the key names. Check its properties first.</summary>
     /// <exception cref="ArgumentException">The key is neither among <see cref="Signers"/> nor among <see cref="NewSigners"/>.</exception>
     /// <exception cref="InvalidOperationException">The draft is a change of signers without a number.</exception>
-    /// <exception cref="SignerException">The external signer of the key has failed.</exception>
+    /// <exception cref="SignerException">The agent of the key has failed.</exception>
     public OrderDraft Sign(PrivateKey key)
     {
         if (!IsAsked(Content, key.PublicKey))

@@ -11,7 +11,7 @@ namespace BloomCoin.Wallet.Journals;
 /// A wallet that signs without marks may use the journal at the same time. Every entry is appended after those that were read, so either
 /// that wallet stores a transaction first, or it finds the entry <see cref="Marked"/> and refuses the id.
 /// </remarks>
-internal sealed class JournaledOrder
+internal sealed class JournaledOrder : IStoredOrder
 {
     private readonly IPaymentJournal _journal;
     private readonly string _id;
@@ -34,7 +34,6 @@ internal sealed class JournaledOrder
     private JournaledOrder(IPaymentJournal journal, string id, Owner[] expected, int? payees) =>
         (_journal, _id, _expected, _payees) = (journal, id, expected, payees);
 
-    /// <summary>The stored transactions that can be in a block, in the order of their payees.</summary>
     public IEnumerable<PayoutPart> Parts =>
         _stored.All.Select(part => _found.GetValueOrDefault(part.First) ?? new PayoutPart(part.Versions[^1], part.First, part.Count));
 
@@ -42,7 +41,7 @@ internal sealed class JournaledOrder
     public IEnumerable<int> Unpaid =>
         Enumerable.Range(0, _payees ?? 0).Except(_stored.All.SelectMany(part => Enumerable.Range(part.First, part.Count)));
 
-    /// <summary>Whether the stored transactions pay the whole order. Without the order, the hash of its payees shows that.</summary>
+    /// <remarks>Without the order, the hash of its payees shows that.</remarks>
     public bool IsComplete => _stored.All.Count > 0 && (_payees is not null
         ? !Unpaid.Any()
         : _owners["payees"] == PayeesOf(ReadPayees(), paysAll: false) || _owners["payees"] == PayeesOf(ReadPayees(), paysAll: true));

@@ -1,13 +1,12 @@
 using BloomCoin.Chain;
 using BloomCoin.Keys;
-using BloomCoin.Wallet.Journals;
 
 namespace BloomCoin.Wallet.Paying;
 
 /// <summary>What a call knows of all parts of an id. Every answer about an order comes from here (spec/payments 4).</summary>
 /// <param name="id">The normalised id.</param>
 /// <param name="journaled">What a journal has of the id; null without a journal.</param>
-internal sealed class OrderClaims(string id, JournaledOrder? journaled = null)
+internal sealed class OrderClaims(string id, IStoredOrder? journaled = null)
 {
     /// <summary>
     /// The claim of each part with its transaction, as many as the first one's digest says. Empty before the first answer.
@@ -93,7 +92,7 @@ internal sealed class OrderClaims(string id, JournaledOrder? journaled = null)
         var payees = sent.SelectMany(part => part.Payees, (part, payee) => (part.Block, Payee: payee))
             .ToLookup(one => one.Block?.IsFinal() == true, one => one.Payee);
         var state = sent.Count == 0 ? OrderState.Unknown
-            : Undecided.Any() || journaled?.Undecided is not null ? OrderState.Open
+            : Undecided.Any() || journaled?.Parts.Any(part => !part.IsFinal) == true ? OrderState.Open
             : !payees.Contains(true) ? OrderState.Cancelled
             : _parts.Exists(claim => claim?.IsCancellation != false) ? OrderState.PartlyPaid
             : OrderState.Paid;
@@ -104,4 +103,14 @@ internal sealed class OrderClaims(string id, JournaledOrder? journaled = null)
             UnsentParts = state == OrderState.Unknown ? 0 : Undecided.Count(number => _parts[number] is null),
         };
     }
+}
+
+/// <summary>The transactions that a journal has stored for an id.</summary>
+internal interface IStoredOrder
+{
+    /// <summary>Those that can be in a block, in the order of their payees.</summary>
+    IEnumerable<PayoutPart> Parts { get; }
+
+    /// <summary>Whether they pay the whole order.</summary>
+    bool IsComplete { get; }
 }

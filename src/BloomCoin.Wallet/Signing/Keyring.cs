@@ -30,7 +30,7 @@ internal sealed class Keyring(Hash256 address, IReadOnlyList<PrivateKey> keys)
         .FirstOrDefault(fault => fault is not null) is { } first ? throw new ArgumentException(first, nameof(signers)) : signers;
 
     /// <summary>Shows that these keys include every added one, and can sign for an address with the new signers.</summary>
-    /// <exception cref="SignerException">An external signer has failed.</exception>
+    /// <exception cref="SignerException">The agent of a key has failed.</exception>
     public void Prove(SignerSet signers, SignerSet present)
     {
         var given = keys.Where(key => signers.Keys.Contains(key.PublicKey)).ToList();
