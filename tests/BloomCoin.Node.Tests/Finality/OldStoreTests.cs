@@ -160,13 +160,14 @@ public sealed class OldStoreTests
         await network.Seal(Witness, x);
         await network.AwaitFinal([Forgetful, Witness], x);
 
-        network.Divide([Forgetful, Down]);
+        network.Divide();
         var ports = network[Forgetful].Ports;   // at other ports it would wait a minute for the silo that a standby still lists
         await network.Stop(Forgetful);
         await goBack();
         network[Forgetful] = await HostedNode.Start(network.SettingsOf(Forgetful, old), ports);
         await network.Start(Down);
-        await network.Seal(Down, y);
+        await Eventually.True("the sealer that was down accepts the rival", () => network.Submit(Down, y));
+        network.Divide([Forgetful, Down]);   // only now, or the other's wait could make an empty block due before the rival arrives
         await network.AwaitBlock(Forgetful, y);
         await network.AwaitReason(Forgetful, reason);
         Assert.False(await network.IsFinal(Forgetful, y) || await network.IsFinal(Down, y));
