@@ -17,11 +17,13 @@ internal sealed class PostgreSqlProcess : IAsyncDisposable
     /// <summary>
     /// Runs the server ($2...) until it exits or this process closes the script's standard input, then deletes the server's folder ($1). The system
     /// closes the input of a killed process too. The script reads from descriptor 3, because the shell closes the input of background commands.
+    /// A signal such as Ctrl+C reaches the script too, which must not leave the folder in memory.
     /// </summary>
     private const string Guard = """
         exec 3<&0; folder=$1; shift
         "$@" & server=$!
         (read _ <&3; kill -INT $server) & guard=$!
+        trap 'kill -INT $server; wait $server; rm -rf "$folder"; exit' INT TERM HUP
         wait $server; kill $guard; rm -rf "$folder"
         """;
 
