@@ -34,6 +34,7 @@ public sealed class OrderStepTests : IDisposable
         pay 1 part; funds poor            -> Doubtful
         funds poor of all, behind         -> fail: the node is behind
         funds poor of all, lower          -> Waiting
+        funds poor of all, with a claim   -> Waiting
         funds poor of all                 -> refuse: the balance is 0.000001 coins
         """)]
     [InlineData("""
@@ -180,6 +181,7 @@ public sealed class OrderStepTests : IDisposable
             (_stock, Facts.IsLookedUp) = (new(_ => Has("taken")), true);
             Facts.Funds = new(Facts.Claims.NameOf(number), new(funds with { MustWait = Has("without rule") }, key.Address))
             {
+                Claim = Has("with a claim") ? ClaimOf(number, "own") : null,
                 IsOfAll = Has("of all"),
                 IsBehind = Has("lower"),
                 WhyBehind = Has("behind") ? "the node is behind" : null,

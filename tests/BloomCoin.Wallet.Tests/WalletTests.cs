@@ -144,6 +144,19 @@ public sealed class WalletTests : IDisposable
         Assert.Equal(paymentWins, _chain.PaidTo(TestBlocks.Bob).Any());
     }
 
+    [Fact]
+    public async Task A_cancellation_replaces_a_payment_whose_coin_another_call_of_its_wallet_has_taken()
+    {
+        _chain.Fund(_key.Address, 50 * Coin);
+        var order = new WalletOrder(new Payee(TestBlocks.Bob, Coin));
+        (_node.Seals, _node.Replaces) = (false, true);
+        await _wallet.Send("lost", order, TimeSpan.Zero);
+        _node.Pool.Clear();
+        using (var other = Open(_node)) await other.Send("x", order, TimeSpan.Zero);
+        _node.OnSubmission = _ => _node.Seals = true;
+        Assert.Equal(OrderState.Cancelled, (await _wallet.Cancel("x").WaitAsync(Testing.Eventually.Limit)).State);
+    }
+
     [Fact]   // also when the first one spends all coins, so that the others find too little
     public async Task Programs_that_pay_the_same_id_at_the_same_time_all_get_the_one_payment()
     {

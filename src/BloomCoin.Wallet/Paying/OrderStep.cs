@@ -112,6 +112,7 @@ internal sealed class OrderStep(OrderGoal goal, OrderFacts facts, CoinStock stoc
             return new Next.SubmitAgain(earlier);
         if (facts.Joins == PendingJoins.TooMany) return Next.WaitFor(Shortfall.Joining.Reason);
         if (FundsFor(parts[0]) is not { } funds) return new Next.ReadFunds(number);
+        if (funds.Claim is not null) return Pause;   // the nodes disagree, and these coins may be what that claim has left
         if (goal.Draft is { } draft) return TakeFromDraft(draft, number, funds, follows);
         if (funds is { IsBehind: true, IsOfAll: false } && facts.Sent.Count > 0) return Pause with { Obstacle = Shortfall.Taken.Reason };
         if (funds.List.Facts.PendingSigners is not null) return Next.WaitFor(Keyring.SignersChange);

@@ -44,11 +44,14 @@ internal sealed class Reservations(TimeProvider time, uint salt)
     }
 
     /// <summary>Takes the coins of some steps, unless another call was faster. Call <see cref="EndSubmission"/> after success.</summary>
-    public bool TryTake(IReadOnlyList<CoinStep> steps, UInt128 name)
+    /// <param name="steps">The steps.</param>
+    /// <param name="name">The name of their part.</param>
+    /// <param name="insists">Whether to take the coins in any case, as a replacement must, which cannot choose others.</param>
+    public bool TryTake(IReadOnlyList<CoinStep> steps, UInt128 name, bool insists)
     {
         lock (_lock)
         {
-            if (steps.Any(step => step.Payment.Transaction.Inputs.Any(input => IsTaken(input.Spends, name)))) return false;
+            if (!insists && steps.Any(step => step.Payment.Transaction.Inputs.Any(input => IsTaken(input.Spends, name)))) return false;
             foreach (var (payment, part) in steps)
             {
                 var growth = payment.ListChange().Count - payment.Transaction.Inputs.Count;

@@ -21,7 +21,8 @@ internal sealed class Submitter(Payer payer, NodeView view, OrderFacts facts)
         var offer = step is Next.Outbid outbid ? outbid.Offer : step;
 
         // If another call was faster, the round chooses again from the same list.
-        if (offer is Next.Sign(_, var plan) && !payer.Reservations.TryTake(plan.First, facts.Funds!.Name)) return null;
+        if (offer is Next.Sign(_, var plan) && !payer.Reservations.TryTake(plan.First, facts.Funds!.Name, insists: step is Next.Outbid))
+            return null;
         (var list, facts.Funds) = (facts.Funds?.List, null);
         if (step is Next.SubmitDraft range) return await SubmitDraft(goal.Draft!, range);
         if (step is not Next.Outbid)
