@@ -40,6 +40,8 @@ internal sealed class Payers : IDisposable
 
     public ChainParameters Network { get; }
 
+    public IReadOnlyList<PrivateKey> Keys => _keys;
+
     public IEnumerable<Hash256> Addresses => _keys.Select(key => key.Address);
 
     /// <summary>The owner of all coins at the start.</summary>

@@ -69,7 +69,7 @@ internal sealed class Deployment : IAsyncDisposable
         }
     });
 
-    /// <summary>Starts a sealer that is a compute silo and two gateways on PostgreSQL, and the other sealers on SQLite.</summary>
+    /// <summary>Starts a sealer that is a compute silo and gateways on PostgreSQL, and the other sealers on SQLite.</summary>
     public static Task<Deployment> OnPostgreSql(NetworkPlan plan, params string[] settings) => Start(plan, async all =>
     {
         all._database = PostgreSqlServer.Durable();
@@ -78,7 +78,7 @@ internal sealed class Deployment : IAsyncDisposable
         string[] shared = [.. settings, "--Bloom:Storage:Provider=PostgreSql", $"--Bloom:Storage:ConnectionString={database}"];
         var compute = await all.Add("compute silo", [.. shared, "--Bloom:Roles=Compute"], all._keys[0]);
         string[] gateway = [.. shared, "--Bloom:Roles=Gateway", .. NodeUnderTest.ConnectTo(others)];
-        while (all.Entries.Count < Sizes.Nodes(2)) all.Entries = [.. all.Entries, await all.Add("gateway", gateway)];
+        while (all.Entries.Count < Sizes.Nodes(plan.Gateways)) all.Entries = [.. all.Entries, await all.Add("gateway", gateway)];
         (all.Nodes, all.FirstNode) = ([all.Entries[0], .. others], [compute, .. all.Entries]);
     });
 

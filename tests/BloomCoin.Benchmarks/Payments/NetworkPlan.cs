@@ -6,6 +6,9 @@ namespace BloomCoin.Benchmarks.Payments;
 /// <param name="Delay">The delay each way between two sealers on SQLite; null for direct connections.</param>
 internal sealed record NetworkPlan(int Sealers, uint? MinBlockTimeMs = null, TimeSpan? Delay = null)
 {
+    /// <summary>The number of gateways of a sealer that is a cluster.</summary>
+    public int Gateways { get; init; } = 2;
+
     /// <summary>The block time in seconds.</summary>
     public uint BlockTime { get; init; } = 2;
 

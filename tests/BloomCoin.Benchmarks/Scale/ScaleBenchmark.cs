@@ -6,7 +6,10 @@ internal static class ScaleBenchmark
     public static async Task Run()
     {
         (string Name, Func<Task> Run)[] parts =
-            [("gateways", GatewaysBenchmark.Run), ("queries", QueriesBenchmark.Run), ("peers", PeersBenchmark.Run)];
+        [
+            ("payments", ClusterPaymentsBenchmark.Run), ("gateways", GatewaysBenchmark.Run), ("queries", QueriesBenchmark.Run),
+            ("peers", PeersBenchmark.Run),
+        ];
         foreach (var part in parts)
         {
             if (RowFilter.HasPart(part.Name)) await part.Run();
