@@ -27,6 +27,9 @@ public sealed class ReadersTests : IIncomingGrainCallFilter, IAsyncLifetime
     private volatile TaskCompletionSource? _hold;
     private int _held, _spent;
 
+    /// <summary>Whether the table of payments is read. A replay makes the same short call, which nothing bounds.</summary>
+    private volatile bool _readsTable;
+
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public async ValueTask InitializeAsync()
@@ -60,6 +63,8 @@ public sealed class ReadersTests : IIncomingGrainCallFilter, IAsyncLifetime
         ];
         foreach (var route in routes)
         {
+            _readsTable = route.StartsWith("payments.csv", StringComparison.Ordinal);
+
             // Some answers depend on the tip, which the payment of the overload moves.
             var before = await Get(route);
             var answers = await Overload(route, () => Get(route));
@@ -126,7 +131,7 @@ public sealed class ReadersTests : IIncomingGrainCallFilter, IAsyncLifetime
             (nameof(ILedgerGrain), nameof(ILedgerGrain.GetHistory)) =>
                 Shop.Equals(context.Request.GetArgument(0)) && context.Request.GetArgument(2) is > 1,
             (nameof(ILedgerGrain), nameof(ILedgerGrain.ListBlocks)) =>   // the time of the table's last block
-                (context.Request.GetArgument(0), context.Request.GetArgument(1)) is (0, 1),
+                _readsTable && (context.Request.GetArgument(0), context.Request.GetArgument(1)) is (0, 1),
             (nameof(ILedgerGrain), "GetBlockAt" or "GetUnspent" or "GetAvailable" or "FindBlockOf") => true,
             _ => false,
         };
