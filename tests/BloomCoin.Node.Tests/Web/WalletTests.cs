@@ -68,7 +68,7 @@ public sealed class WalletTests(ExplorerNode explorer)
         await browser.Shows(".fault", "wwww");
         Assert.Equal(390, await page.EvaluateAsync<int>("document.documentElement.scrollWidth"));
         await browser.Order(friend.Address, "1.5");
-        await browser.Shows("#checkout .fault:visible", "You have 0 BLOOM, which is not enough for 1.50 BLOOM.");
+        await browser.Shows("#checkout .fault:visible", "This network does not remember ids");   // it is mainnet
         await Assertions.Expect(page.Locator("#confirm")).ToBeDisabledAsync();
         Assert.Equal(0, await page.Locator("#gift").CountAsync());   // only the devnet has a key that everybody knows
         Assert.Equal(390, await page.EvaluateAsync<int>("document.documentElement.scrollWidth"));
