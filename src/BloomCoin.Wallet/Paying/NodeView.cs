@@ -59,12 +59,16 @@ internal sealed class NodeView(SharedReads reads, Rounds rounds)
 
     /// <summary>Returns the coins for an order, with the claim of a name.</summary>
     /// <remarks>The list with the most blocks counts. Among those, a node without the claim comes first: it needs a transaction.</remarks>
-    public async Task<FundsFacts> ReadFunds(UInt128 name, WalletOrder order)
+    /// <param name="name">The name.</param>
+    /// <param name="order">The order.</param>
+    /// <param name="mayBeRecent">Whether the list that other calls have just got is enough.</param>
+    public async Task<FundsFacts> ReadFunds(UInt128 name, WalletOrder order, bool mayBeRecent = false)
     {
         var isOfAll = rounds.AsksAll;
+        var need = isOfAll ? ListNeed.WithClaim : mayBeRecent ? ListNeed.Recent : ListNeed.New;
         var answers = await AskEach(async () =>
         {
-            var ((list, claim), whyBehind) = await reads.FindFunds(name, mayRefuse: isOfAll, _cancellation);
+            var ((list, claim), whyBehind) = await reads.FindFunds(name, need, _cancellation);
             var isBehind = whyBehind is null && reads.IsBehind(list.Facts.Height);
             var funds = new FundsFacts(name, list, claim) { WhyBehind = whyBehind, IsBehind = isBehind, IsOfAll = isOfAll };
             return new NodeAnswer<FundsFacts>(funds, isBehind ? "the node is behind another one" : whyBehind);

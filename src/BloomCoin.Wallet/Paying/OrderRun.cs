@@ -122,7 +122,10 @@ internal sealed class OrderRun
     {
         _facts.Joins = await _view.AskAny(() => _submitter.Joins.FindPending(_view.Rounds.Cancellation));
         if (_facts.Joins == PendingJoins.TooMany && Claims[number] is null) return;
-        var (funds, known) = (await _view.ReadFunds(Claims.NameOf(number), _goal.Order), Claims.Count);
+
+        // Only the first attempt takes a list that other calls have used.
+        var mayBeRecent = _payer.IsBusy && Claims.Count == 0 && !_goal.Order.PaysAll;
+        var (funds, known) = (await _view.ReadFunds(Claims.NameOf(number), _goal.Order, mayBeRecent), Claims.Count);
         await _view.Note(Claims, number, funds.Claim);
 
         // A claim may have revealed further parts.

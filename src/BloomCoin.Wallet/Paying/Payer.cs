@@ -18,6 +18,9 @@ internal sealed record Payer(IWalletNode Node, Keyring Key, TimeProvider Time, R
 
     public Reservations Reservations { get; } = new(Time, (uint)Random.Next(int.MaxValue));
 
+    /// <summary>Whether more calls pay than one request can name. They then share recent lists of coins, and all receipts.</summary>
+    public bool IsBusy => Reservations.Calls > SharedReads.MaxNames;
+
     /// <summary>Returns a version for transactions, which makes them those of one call.</summary>
     public uint DrawVersion() => (uint)Random.NextInt64(1L << 32);
 }

@@ -81,7 +81,8 @@ internal static class Payouts
         {
             try
             {
-                return part with { Receipt = await payer.Receipts.Get(part, cancellation) };
+                var expected = payer.IsBusy ? payer.Reservations.Calls : 1;
+                return part with { Receipt = await payer.Receipts.Get(part, expected, cancellation) };
             }
             catch (NodeException missing) when (missing.Status == HttpStatusCode.NotFound)
             {

@@ -25,6 +25,8 @@ internal sealed class Reservations(TimeProvider time, uint salt)
     /// <summary>Completes when the next submission ends, whose change may help a call that has found all coins taken.</summary>
     public Task NextChange => Volatile.Read(ref _ended).Task;
 
+    public int Calls => Volatile.Read(ref _calls);
+
     public bool IsSubmitting => Volatile.Read(ref _submissions) > 0;
 
     public void BeginCall() => Interlocked.Increment(ref _calls);

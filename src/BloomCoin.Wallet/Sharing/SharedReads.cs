@@ -9,6 +9,9 @@ internal sealed class SharedReads
     /// <summary>The most names of one look-up. The request has one more, for a record of a predecessor.</summary>
     public const int MaxNames = Mark.MaxLookedUp - 1;
 
+    /// <summary>How long a list of coins serves further calls under a heavy load. It has enough coins for about that time.</summary>
+    private static readonly TimeSpan ListLife = TimeSpan.FromMilliseconds(500);
+
     private readonly Lock _lock = new();
     private readonly Hash256 _payer;
     private readonly TimeProvider _time;
@@ -19,6 +22,9 @@ internal sealed class SharedReads
 
     /// <summary>The greatest height that a node has shown. It expires, because a network can be restored from a backup.</summary>
     private (int Height, long Since) _highest;
+
+    /// <summary>The last list of a current node, and when it arrived.</summary>
+    private volatile Tuple<CoinList, long>? _recent;
 
     public SharedReads(IWalletNode node, Hash256 payer, TimeProvider time)
     {
@@ -53,10 +59,15 @@ internal sealed class SharedReads
 
     /// <summary>Returns the coins, and the claim of a name.</summary>
     /// <param name="name">The name.</param>
-    /// <param name="mayRefuse">Whether both must come from one answer, because the order itself may have spent the missing money.</param>
+    /// <param name="need">How recent the coins must be.</param>
     /// <param name="cancellation">Ends the wait.</param>
-    public Task<NodeAnswer<(CoinList List, Claim? Claim)>> FindFunds(UInt128 name, bool mayRefuse, CancellationToken cancellation) =>
-        (mayRefuse ? _fundsForRefusals : _funds).Ask(name, cancellation);
+    public async Task<NodeAnswer<(CoinList List, Claim? Claim)>> FindFunds(UInt128 name, ListNeed need, CancellationToken cancellation)
+    {
+        if (need != ListNeed.Recent || _recent is not var (list, since) || _time.GetElapsedTime(since) > ListLife)
+            return await (need == ListNeed.WithClaim ? _fundsForRefusals : _funds).Ask(name, cancellation);
+        var (claim, whyBehind) = await _claims.Ask(name, cancellation);
+        return new((list, claim), whyBehind);
+    }
 
     public async Task<Transaction> Read(Hash256 txid, CancellationToken cancellation) =>
         await Node.Read(txid, cancellation) ?? throw NodeException.Lag($"the node lacks transaction {txid}");
@@ -85,6 +96,7 @@ internal sealed class SharedReads
         var ((funds, whyBehind), first) = await _predecessors.LookUp(
             [.. names.Take(MaxNames)], all => Node.GetFunds(_payer, all, cancellation), answer => answer.Value.Claims, cancellation);
         var list = new CoinList(funds, _payer) { Network = (Network?.Item1, Node.Symbol ?? "coins") };
+        if (whyBehind is null && !IsBehind(funds.Height)) _recent = new(list, _time.GetTimestamp());
         var others = await Task.WhenAll(names.Skip(MaxNames).Chunk(MaxNames).Select(some => ReadClaims(some, cancellation)));
         return
         [
@@ -93,4 +105,17 @@ internal sealed class SharedReads
                select new NodeAnswer<(CoinList, Claim?)>((list, claim), whyBehind ?? answer.WhyBehind),
         ];
     }
+}
+
+/// <summary>Which list of coins a call can use.</summary>
+internal enum ListNeed
+{
+    /// <summary>One that the wallet has read a moment ago. The reservations know which of its coins are gone.</summary>
+    Recent,
+
+    /// <summary>One that is read after the call has asked.</summary>
+    New,
+
+    /// <summary>A new one whose answer has the call's claim. A refusal needs that, because the order may have spent the money.</summary>
+    WithClaim,
 }

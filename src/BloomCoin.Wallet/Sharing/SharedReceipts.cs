@@ -23,8 +23,11 @@ internal sealed class SharedReceipts(IWalletNode node, Hash256 payer)
     private int _sourceBytes;
 
     /// <summary>Returns the receipt of a final transaction. If there is none, the refusal says why.</summary>
-    public async Task<Receipt> Get(PayoutPart part, CancellationToken cancellation) =>
-        await TryMake(part.Transaction, part.Block!.Hash, cancellation)
+    /// <param name="part">The transaction with its block.</param>
+    /// <param name="expected">How many calls will probably want a receipt of that block.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    public async Task<Receipt> Get(PayoutPart part, int expected, CancellationToken cancellation) =>
+        await TryMake(part.Transaction, part.Block!.Hash, expected, cancellation)
         ?? await node.GetReceipt(part.Transaction.Id, withSource: false, cancellation);
 
     private static async Task<T?> OrNull<T>(Func<Task<T?>> ask)
@@ -40,7 +43,7 @@ internal sealed class SharedReceipts(IWalletNode node, Hash256 payer)
         }
     }
 
-    private async Task<Receipt?> TryMake(Transaction transaction, string hash, CancellationToken cancellation)
+    private async Task<Receipt?> TryMake(Transaction transaction, string hash, int expected, CancellationToken cancellation)
     {
         Remember(transaction);
         Wanted? wanted;
@@ -48,7 +51,7 @@ internal sealed class SharedReceipts(IWalletNode node, Hash256 payer)
         {
             if (!_blocks.TryGetValue(hash, out wanted)) _blocks.Add(hash, wanted = new());
             if (_blocks.Count > MostBlocks) _blocks.RemoveAt(0);
-            if (++wanted.Calls <= Gathering.MostAlone) return null;
+            if ((wanted.Calls = Math.Max(wanted.Calls + 1, expected)) <= Gathering.MostAlone) return null;
             wanted.Sample ??= OrNull<Receipt>(async () => await node.GetReceipt(transaction.Id, withSource: false, CancellationToken.None));
         }
 

@@ -18,19 +18,21 @@ internal sealed class SharedSubmissions(IWalletNode node, TimeProvider time)
     private Gathering<Transaction, NodeAnswer<Hash256>?>? _gathering;
     private long _resumesAt = long.MinValue;
 
+    private bool Abstains => time.GetTimestamp() < Volatile.Read(ref _resumesAt);
+
     /// <inheritdoc cref="IWalletNode.Submit"/>
     /// <remarks>A request belongs to one trace, so a payment whose trace is recorded goes alone.</remarks>
     public async Task<NodeAnswer<Hash256>> Submit(Transaction transaction, CancellationToken cancellation)
     {
         var gathering = LazyInitializer.EnsureInitialized(ref _gathering, () => new(time, Gathering.MostAlone, MostTogether, SubmitAll));
-        var mayShare = time.GetTimestamp() >= Volatile.Read(ref _resumesAt) && transaction.Bytes.Length <= LongestShared
-            && Activity.Current?.Recorded != true;
+        var mayShare = !Abstains && transaction.Bytes.Length <= LongestShared && Activity.Current?.Recorded != true;
         return (mayShare ? await gathering.Ask(transaction, cancellation) : null) ?? await node.Submit(transaction, cancellation);
     }
 
     private async Task<NodeAnswer<Hash256>?[]> SubmitAll(Transaction[] transactions, CancellationToken cancellation)
     {
         if (transactions is [var only]) return [await node.Submit(only, cancellation)];
+        if (Abstains) return new NodeAnswer<Hash256>?[transactions.Length];
         try
         {
             var (held, whyBehind) = await node.SubmitAll(transactions, cancellation);
