@@ -1,9 +1,9 @@
 namespace BloomCoin.Node.Tests;
 
 /// <summary>
-/// Two collections for the classes that spend most of their time waiting for a real timeout of the node. They start first, so that they wait
-/// while other tests use the processors, and tests/run gives the part nodes two more threads for them. Keep both equally long, and shorter
-/// than that part.
+/// Two collections for the classes that spend most of their time waiting for a real timeout of the node. They start first, so that they
+/// wait while other tests use the processors, and tests/run gives the part nodes two more threads for them. Keep both equally long, and
+/// shorter than that part.
 /// </summary>
 internal static class Waiting
 {

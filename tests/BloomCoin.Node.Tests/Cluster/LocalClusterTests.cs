@@ -52,14 +52,19 @@ public sealed class LocalClusterTests
     /// <summary>Pays as a backend does that has a trace of its own, and reads this trace from the dashboard.</summary>
     private static async Task OnePaymentIsOneTrace(LocalCluster cluster, OwnNetwork network)
     {
-        var (key, trace) = (network.Keys[0], ActivityTraceId.CreateRandom().ToString());
+        var (key, trace, left) = (network.Keys[0], "", 1_000_000ul);
         var coin = new OutPoint(ChainParameters.Sealed(network.Definition).GenesisTransaction!.Id, 0);
-        var hex = Convert.ToHexString(key.Sign(Transaction.Create([new(coin, default)], [new(1_000, key.Address)])).Bytes.Span);
-        using var http = new HttpClient { DefaultRequestHeaders = { { "traceparent", $"00-{trace}-{ActivitySpanId.CreateRandom()}-01" }, { "Authorization", $"Bearer {NodeProcess.Token}" } } };
-        using var answer = await http.PostAsJsonAsync($"http://{cluster.HttpAddress("gateway-1")}/api/v1/transactions", new { hex });
-        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
-
         using var dashboard = new AspireDashboard(cluster.DashboardLogin);
+
+        // A gateway gets payments pushed only from a moment after its first peer has come.
+        await cluster.Do("peers", "10");
+        await Eventually.True("both gateways announce a payment", async () =>
+        {
+            await Pay();
+            await Eventually.True("both gateways announce its block", () => AreAllIn("bloom.tip.announce"));
+            return await AreAllIn("bloom.transactions.announce");
+        });
+        await cluster.Do("peers", "0");
         (string Silo, string Name)[] steps =
         [
             ("gateway-1", "POST /api/v1/transactions"), ("compute", "bloom.payment.store"), ("compute", "bloom.store Mempool.Change"),
@@ -74,6 +79,21 @@ public sealed class LocalClusterTests
         }
 
         await Eventually.True("the trace has its line of the log", async () => (await dashboard.LogOf(trace)).Contains("sealed block", StringComparison.Ordinal));
+
+        async Task<bool> AreAllIn(string name) =>
+            (await dashboard.SpansOf(trace)).Where(span => span.Name == name).DistinctBy(span => span.Silo).Count() >= 2;
+
+        async Task Pay()
+        {
+            var payment = key.Sign(Transaction.Create([new(coin, default)], [new(left -= 1_000, key.Address)]));
+            (coin, trace) = (new(payment.Id, 0), ActivityTraceId.CreateRandom().ToString());
+            using var http = new HttpClient();
+            http.DefaultRequestHeaders.Add("traceparent", $"00-{trace}-{ActivitySpanId.CreateRandom()}-01");
+            http.DefaultRequestHeaders.Add("Authorization", $"Bearer {NodeProcess.Token}");
+            var hex = Convert.ToHexString(payment.Bytes.Span);
+            using var answer = await http.PostAsJsonAsync($"http://{cluster.HttpAddress("gateway-1")}/api/v1/transactions", new { hex });
+            Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
+        }
     }
 
     /// <summary>Any user of the machine can connect to the port.</summary>
