@@ -8,7 +8,7 @@ namespace BloomCoin.Benchmarks.Scale;
 /// <summary>Finds the highest load of a network in which one of four sealers is a cluster with 1, 2 or 8 gateways.</summary>
 /// <remarks>
 /// Each payer has a wallet of its own at one of the gateways, which looks its id and coins up, submits, and waits for finality. The load
-/// rises until fewer than 99 % of the orders are final within a second.
+/// rises until fewer than 99 % of the orders are final within a second, twice in a row: a higher load makes .NET compile further methods.
 /// </remarks>
 internal sealed class ClusterPaymentsBenchmark(Deployment network, List<BloomWallet> wallets)
 {
@@ -16,7 +16,7 @@ internal sealed class ClusterPaymentsBenchmark(Deployment network, List<BloomWal
 
     private const double Rise = 1.25;
 
-    private static readonly TimeSpan Bound = TimeSpan.FromSeconds(1), Warmup = Sizes.Seconds(45), Step = Sizes.Seconds(6);
+    private static readonly TimeSpan Bound = TimeSpan.FromSeconds(1), Warmup = Sizes.Seconds(120), Step = Sizes.Seconds(6);
 
     private int _orders;
 
@@ -41,15 +41,18 @@ internal sealed class ClusterPaymentsBenchmark(Deployment network, List<BloomWal
 
     private async Task<string> FindHighestLoad()
     {
-        await Pay(Sizes.Rate(FirstRate), Warmup);
-        for (var (rate, held) = (Sizes.Rate(FirstRate), "none | -"); ; rate = (int)(rate * Rise))
+        // A cluster that has just started is slow, and an overload would outlast the warm-up.
+        foreach (var rate in Sizes.Series(FirstRate / 5, FirstRate / 2, FirstRate)) await Pay(Sizes.Rate(rate), Warmup / 3);
+        for (var (rate, held, misses) = (Sizes.Rate(FirstRate), "none | -", 0); ;)
         {
             var (before, watch) = (await ReadCpu(), Stopwatch.StartNew());
             var delays = await Pay(rate, Step);
             var cores = (await ReadCpu()).Zip(before, (now, then) => (now.Name, Cores: (now.Cpu - then.Cpu) / watch.Elapsed));
             var holds = delays[delays.Length * 99 / 100] <= Bound;
-            if (holds) held = $"{rate} | {delays[delays.Length / 2].TotalMilliseconds:0} ms";
-            if (holds && !Sizes.IsSmoke) continue;
+            await Console.Error.WriteLineAsync($"{rate} a second: median {delays[delays.Length / 2]}, longest {delays[^1]}");
+            misses = holds ? 0 : misses + 1;
+            if (holds) (held, rate) = ($"{rate} | {delays[delays.Length / 2].TotalMilliseconds:0} ms", (int)(rate * Rise));
+            if (misses < 2 && !Sizes.IsSmoke) continue;
             var parts = cores.GroupBy(one => one.Name, one => one.Cores).OrderByDescending(part => part.Sum());
             return $"{held} | {string.Join(", ", parts.Select(part => $"{part.Count()} x {part.Key} {part.Sum():0.00}"))}";
         }

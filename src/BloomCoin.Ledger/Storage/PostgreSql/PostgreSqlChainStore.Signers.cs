@@ -8,7 +8,7 @@ internal sealed partial class PostgreSqlChainStore
 {
     private const string SelectLastRecords = $"""
         {PostgreSqlLayout.UseIndexes};
-        SELECT r.address, r.height, r.signers, r.position FROM unnest(@addresses) AS a (address) CROSS JOIN LATERAL (
+        SELECT r.address, r.height, r.signers, r.position FROM unnest((SELECT @addresses)) AS a (address) CROSS JOIN LATERAL (
             SELECT * FROM signer_record WHERE address = a.address AND height <= @height ORDER BY height DESC LIMIT 1) r
         """;
 

@@ -1,6 +1,10 @@
 namespace BloomCoin.Ledger.Storage;
 
 /// <summary>The statements for the outputs and the history on PostgreSQL, in the tables of sql/postgresql/compact.</summary>
+/// <remarks>
+/// A frequent statement has its lists and limits in subqueries, which hide their values. PostgreSQL would otherwise plan it anew each time,
+/// which takes longer than the statement.
+/// </remarks>
 internal static class PostgreSqlLayout
 {
     /// <summary>
@@ -30,7 +34,6 @@ internal static class PostgreSqlLayout
     private const string Stamp = "concat(xmin, ' ', pg_postmaster_start_time())";
 
     /// <summary>The columns of <see cref="Find"/> for the outputs that exist, and then their numbers in the list.</summary>
-    /// <remarks>The subqueries hide the length of the list. PostgreSQL would otherwise plan each short list anew.</remarks>
     private const string Found = $"""
         SELECT c.*, CAST(a.number AS integer) AS number
         FROM unnest((SELECT @txids), (SELECT @positions)) WITH ORDINALITY AS a (txid, position, number) CROSS JOIN LATERAL ({Find}) c
@@ -72,20 +75,19 @@ internal static class PostgreSqlLayout
     /// <summary>One page of an address's unspent outputs, largest first.</summary>
     public const string SelectLargest = $"""
         {UseIndexes};
-        {SelectOwned} AND (amount, sort_key) <= (@amount, {LastKey})
-            AND (amount, sort_key, c.id) < (@amount, {LastKey}, coalesce({LastId}, 9223372036854775807))
-        ORDER BY amount DESC, sort_key DESC, c.id DESC LIMIT @count
+        {SelectOwned} AND (amount, sort_key) <= ((SELECT @amount), {LastKey})
+            AND (amount, sort_key, c.id) < ((SELECT @amount), {LastKey}, coalesce({LastId}, 9223372036854775807))
+        ORDER BY amount DESC, sort_key DESC, c.id DESC LIMIT (SELECT @count)
         """;
 
     /// <summary>Outputs in the order of their txids and positions; a row of NULLs for one that is not on the best chain.</summary>
     public const string SelectCoins = $"""
         {UseIndexes};
-        SELECT c.* FROM unnest(@txids, @positions) WITH ORDINALITY AS a (txid, position, ordinal) LEFT JOIN LATERAL ({Find}) c ON true
-        ORDER BY a.ordinal
+        SELECT c.* FROM unnest((SELECT @txids), (SELECT @positions)) WITH ORDINALITY AS a (txid, position, ordinal)
+        LEFT JOIN LATERAL ({Find}) c ON true ORDER BY a.ordinal
         """;
 
     /// <summary>The balances of those addresses that have one in the history, each with the address's number in the list.</summary>
-    /// <remarks>The subquery hides the length of the list. PostgreSQL would otherwise plan each short list anew.</remarks>
     public const string SelectBalances = $"""
         SELECT t.hash, t.height, t.work, latest.balance, latest.outputs, (
             SELECT CAST(coalesce(sum(received), 0) AS bigint) FROM history
@@ -185,7 +187,7 @@ internal static class PostgreSqlLayout
     public const string SelectClaims = $"""
         {UseIndexes};
         SELECT ({ChainStore.HasAllClaims}), c.height, c.position
-        FROM unnest(@addresses, @names) WITH ORDINALITY AS a (address, name, ordinal) LEFT JOIN LATERAL (
+        FROM unnest((SELECT @addresses), (SELECT @names)) WITH ORDINALITY AS a (address, name, ordinal) LEFT JOIN LATERAL (
             SELECT height, position FROM claim WHERE name = a.name AND owner_id = {OwnerId} ORDER BY height, position LIMIT 1) c ON true
         ORDER BY a.ordinal
         """;

@@ -103,6 +103,29 @@ public sealed class PostgreSqlRecentRowsTests(PostgreSqlServer server) : IAsyncL
         }
     }
 
+    [Fact]
+    public async Task The_look_ups_of_a_wallet_are_not_planned_anew_each_time()
+    {
+        var database = await server.CreateDatabase();
+        await (await ChainStorage.OpenPostgreSql(database)).DisposeAsync();
+        await using var source = new PostgreSqlHosts(
+            new NpgsqlConnectionStringBuilder(database) { MaxPoolSize = 1, MaxAutoPrepare = 100, NoResetOnClose = true });
+        var (store, payer) = (new PostgreSqlChainStore(source), _chain[0].Hash);
+        Assert.True(await store.Append(null, _chain));
+        for (var order = 0; order < 20; order++)
+        {
+            await store.ReadBalance(payer);
+            await store.ReadLargest(payer, after: null, 999);
+            await store.FindClaimants([new(payer, Name)]);
+            await store.ReadCoins([Input]);
+            await store.ReadInputs([Input], [Name]);
+        }
+
+        await using var plans = source.CreateCommand(
+            "SELECT concat(count(*) >= 5, string_agg(statement, ';') FILTER (WHERE custom_plans > 5)) FROM pg_prepared_statements");
+        Assert.Equal("t", await plans.ExecuteScalarAsync());
+    }
+
     private static Transaction Spend(OutPoint input, params TransactionOutput[] outputs) =>
         Transaction.Create([new(input, default)], outputs);
 
