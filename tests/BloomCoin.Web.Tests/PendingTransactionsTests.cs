@@ -54,6 +54,27 @@ public sealed class PendingTransactionsTests : IDisposable
         Assert.Single(await _pending.Read(Cancellation));
     }
 
+    [Fact]   // as when the wallets of an overloaded node all ask for their payments
+    public async Task Requests_that_wait_together_share_a_query_while_submissions_go_on()
+    {
+        var slow = new TaskCompletionSource();
+        _waiting.BeforeAnswer = async () =>
+        {
+            await slow.Task;
+            _pending.Invalidate();
+            _time.Advance(TimeSpan.FromMilliseconds(1));
+        };
+        var requests = Enumerable.Range(0, 50).Select(_ =>
+        {
+            _pending.Invalidate();
+            _time.Advance(TimeSpan.FromMilliseconds(1));
+            return _pending.Read(Cancellation);
+        }).ToList();
+        slow.SetResult();
+        await Task.WhenAll(requests);
+        Assert.Equal(2, _waiting.Lists);
+    }
+
     [Fact]
     public async Task Payer_and_payee_see_the_same_transaction_from_their_side()
     {
@@ -124,6 +145,8 @@ public sealed class PendingTransactionsTests : IDisposable
 
         public int Lists { get; private set; }
 
+        public Func<Task> BeforeAnswer { get; set; } = () => Task.CompletedTask;
+
         /// <summary>The number of transactions that were read.</summary>
         public int Found { get; private set; }
 
@@ -138,11 +161,12 @@ public sealed class PendingTransactionsTests : IDisposable
 
         public Task<ChainTip> GetTip(CancellationToken cancellation = default) => Task.FromResult(new ChainTip(Named((byte)_payments.Count), _payments.Count, default));
 
-        public Task<MempoolView> List(int count, CancellationToken cancellation = default)
+        public async Task<MempoolView> List(int count, CancellationToken cancellation = default)
         {
             Lists++;
-            return Task.FromResult(new MempoolView(_transactions.Count, 0, 0,
-                [.. _transactions.Select(one => new MempoolEntry(one.Id, one.Bytes.Length, 100, DateTimeOffset.UnixEpoch, IsLocal: true, []))]));
+            await BeforeAnswer();
+            return new MempoolView(_transactions.Count, 0, 0,
+                [.. _transactions.Select(one => new MempoolEntry(one.Id, one.Bytes.Length, 100, DateTimeOffset.UnixEpoch, IsLocal: true, []))]);
         }
 
         public Task<TransactionAnswer> Find(IReadOnlyList<Hash256> txids, int maxBytes, CancellationToken cancellation = default)

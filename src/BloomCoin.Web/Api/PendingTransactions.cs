@@ -31,12 +31,14 @@ internal sealed class PendingTransactions(IBloomClient node, TimeProvider time) 
     public void Dispose() => _lock.Dispose();
 
     /// <summary>Returns the transactions, newest first.</summary>
+    /// <remarks>Requests that wait together share one query, although further submissions have come meanwhile.</remarks>
     public async Task<IReadOnlyList<PendingTransaction>> Read(CancellationToken cancellation)
     {
+        var invalidated = Volatile.Read(ref _invalidated);
         await _lock.WaitAsync(cancellation);
         try
         {
-            if (_read > Volatile.Read(ref _invalidated) && time.GetElapsedTime(_read) < Freshness) return _latest;
+            if (_read > invalidated && time.GetElapsedTime(_read) < Freshness) return _latest;
             var now = time.GetTimestamp();
             _latest = await Update(cancellation);
             _read = now;
