@@ -28,6 +28,9 @@ internal sealed class Balancer(LaggingNetwork network, Random random, SimulatedT
     /// <summary>Returns whether a request hangs, from its route.</summary>
     public Func<string[], bool> Hangs { get; set; } = _ => false;
 
+    /// <summary>Returns whether the node is too busy for a request now.</summary>
+    public Func<bool> IsBusy { get; set; } = () => false;
+
     public HttpMessageHandler CreateHandler(LaggingNetwork.Node? only) => new Handler(this, only);
 
     private async Task<HttpResponseMessage> Send(string[] path, Transaction[] submitted, bool asksToWait, LaggingNetwork.Node? only)
@@ -43,6 +46,12 @@ internal sealed class Balancer(LaggingNetwork network, Random random, SimulatedT
         await Task.Delay(there, time).ConfigureAwait(false);
         var (node, fault) = (only ?? Choose(), Happens(Failures) ? random.Next(7) : -1);
         if (node.Fault == NodeFault.Hangs || Hangs(path)) return await GiveUp(Timeout - there).ConfigureAwait(false);
+        if (IsBusy())
+        {
+            var busy = network.Busy();
+            busy.Headers.RetryAfter = new(TimeSpan.FromSeconds(1));
+            return busy;
+        }
 
         for (var looks = 0; asksToWait && Waits && looks < 50 && !node.IsFinal(Hash256.Parse(path[^1])); looks++)
             await Task.Delay(TimeSpan.FromMilliseconds(20), time).ConfigureAwait(false);

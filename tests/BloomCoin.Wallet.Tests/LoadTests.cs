@@ -108,6 +108,17 @@ public sealed class LoadTests : IDisposable
         Assert.InRange(network.Requests.Count(route => route == "transactions"), 0, 10);
     }
 
+    [Theory, InlineData(3), InlineData(7), InlineData(15)]   // each fourth round would ask all nodes
+    public void A_node_that_was_busy_gets_each_request_only_once(int refusals)
+    {
+        var (network, wallet) = Open([Coin]);
+        var refused = 0;
+        network.Balancer.IsBusy = () => network.Requests.Count > 0 && refused++ < refusals;
+        _time.Run(() => wallet.Send("x", new WalletOrder(Bob), TimeSpan.Zero));
+        Assert.Equal(["network", "available", "transactions"], network.Requests);
+        Assert.InRange(Now.TotalSeconds, refusals, refusals + 1);
+    }
+
     [Fact]   // more names than one request can have
     public void Hundreds_of_calls_share_one_list_of_coins_and_find_what_their_ids_have_paid()
     {

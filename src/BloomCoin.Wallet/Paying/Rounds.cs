@@ -81,7 +81,8 @@ internal sealed class Rounds(IWalletNode node, TimeProvider time, Random random,
             catch (NodeException failure) when (MayPass(failure, ++_failures, isPatient?.Invoke() == true))
             {
                 Note($"{failure.Message}; trying again");
-                (pause, _stalls) = (PauseAfter(failure, _failures), _stalls + 1);
+                pause = PauseAfter(failure, _failures);
+                if (!failure.IsCrowded) _stalls++;   // asking all nodes would only add to their load
             }
 
             if (Elapsed >= Limit) return false;
