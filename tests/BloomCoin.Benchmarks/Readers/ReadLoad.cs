@@ -11,6 +11,7 @@ internal enum ReadKind
     Unspent,
     Export,
     Statement,
+    Table,
     Replay,
     Orleans,
 }
@@ -83,6 +84,7 @@ internal sealed class ReadLoad(NodeUnderTest node, ReadChain chain, ReadKind kin
         ReadKind.Unspent => $"addresses/{chain.Shop}/unspent?limit=1000",
         ReadKind.Export => "blocks/raw",
         ReadKind.Statement => $"addresses/{chain.Shop}/statement.csv",
+        ReadKind.Table => "payments.csv",
         _ => $"addresses/{chain.Shop}/payments?after=0",
     };
 
