@@ -13,6 +13,7 @@ internal sealed class Organisation : IAsyncDisposable
 {
     private const string Folder = "deploy/kubernetes/overlays/aks", Definition = Folder + "/network/network.json", Key = "sealer.key";
 
+    private static readonly string Token = new('0', 48);
     private static readonly HttpClient Http = new();
 
     private readonly string _name;
@@ -74,6 +75,16 @@ internal sealed class Organisation : IAsyncDisposable
             new RehearsedPod(manifests, manifests.WorkloadNamed(workload), $"{_name}-{workload}-{number + 1}", host, vault))];
     }
 
+    /// <summary>Lets the only sealer begin its chain, as deploy/kubernetes/begin does through its tunnel to the pod's loopback address.</summary>
+    public async Task BeginChain()
+    {
+        var bloom = Path.Combine(AppContext.BaseDirectory, "cli", "bloom.dll");
+        await using var process = ChildProcess.StartCommand(
+            "bloom", [.. _computeHosts[0].Under, "dotnet", bloom, "network", "begin", _copy.Path(Definition)],
+            environment: [("BLOOM_TOKEN", Token)]);
+        Assert.True(await process.Exit() == 0, process.Everything);
+    }
+
     /// <summary>Returns the hash of a block and the number of sealers that have confirmed it, as the first gateway knows them; null if there is no such block.</summary>
     public async Task<(string? Hash, int Sealers)?> Block(int height)
     {
@@ -105,7 +116,7 @@ internal sealed class Organisation : IAsyncDisposable
         return new(StringComparer.Ordinal)
         {
             ["postgres-connection-string"] = database,
-            ["dashboard-token"] = new string('0', 48),
+            ["dashboard-token"] = Token,
             ["silo-crt"] = Read("silo.crt"),
             ["silo-key"] = Read("silo.key"),
             ["cluster-ca"] = Read("ca.crt"),

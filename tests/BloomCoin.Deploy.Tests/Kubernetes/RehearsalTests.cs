@@ -32,8 +32,7 @@ public sealed class RehearsalTests(Published published) : IAsyncDisposable
 
         var gateways = first.Gateways;
         await Timed("the first organisation has one gateway", () => Start(app, [.. first.Compute, gateways[0]]));
-        await Eventually.True("the founder has begun the chain, as its operator lets it", async () =>
-            (await first.Compute[0].Exec("bloom", "resume", "--yes")).Code == 0);
+        await first.BeginChain();
         await using var peers = new RehearsedPeers(_lab, gateways);
         await Timed("it has two gateways, and the others have joined", () =>
             Start(app, [gateways[1], .. second.Compute, .. second.Gateways, .. third.Compute, .. third.Gateways]));
