@@ -4,7 +4,7 @@ using BloomCoin.Peering.Protocol;
 namespace BloomCoin.Peering;
 
 /// <summary>
-/// The bounds of what the peers of a gateway share (docs/architecture.md). Bytes derive from the longest block, and numbers of
+/// The bounds of what the peers of a gateway share (docs/internals/architecture.md). Bytes derive from the longest block, and numbers of
 /// transactions from the longest inventory. A test adds up the memory that docs/limits.md and comments ascribe to a gateway.
 /// </summary>
 public static class Bounds

@@ -5,7 +5,8 @@ namespace BloomCoin.Architecture.Tests;
 
 /// <summary>
 /// Every citation in the sources, the tests and the pages leads to a section that exists. "spec/wire-protocol 6.3" means section 6.3 of
-/// docs/spec/wire-protocol.md, "docs/scenarios 24" means row 24 of docs/scenarios.md, and "docs/security.md" means the whole page.
+/// docs/spec/wire-protocol.md, "internals/scenarios 24" means row 24 of docs/internals/scenarios.md, and "docs/security.md" means the
+/// whole page.
 /// </summary>
 public sealed partial class CitationTests
 {
@@ -25,11 +26,11 @@ public sealed partial class CitationTests
     [InlineData("as spec/wire-protocol 6.3 says", true)]
     [InlineData("spec/wire-protocol 6.2, 30 s", true)]
     [InlineData("(spec/chain 7.1, 7.3 and 7.6)", true)]
-    [InlineData("docs/scenarios 13 to 16, over TCP", true)]
+    [InlineData("internals/scenarios 13 to 16, over TCP", true)]
     [InlineData("see docs/spec/chain.md.", true)]
     [InlineData("spec/wire-protocol 6.99", false)]
     [InlineData("spec/chain 7.1, 7.3 and 7.99", false)]
-    [InlineData("docs/scenarios 99", false)]
+    [InlineData("internals/scenarios 99", false)]
     [InlineData("spec/wire-protocol, the table", false)]
     [InlineData("docs/no-such-page.md", false)]
     [InlineData("wire-protocol 6", false)]
@@ -44,18 +45,20 @@ public sealed partial class CitationTests
     private static bool Resolves(Match citation)
     {
         var page = citation.Groups["page"].Value.TrimEnd('.', '/');
-        if (page.StartsWith("spec/", StringComparison.Ordinal)) page = "docs/" + page;
+        if (!page.StartsWith("docs/", StringComparison.Ordinal)) page = "docs/" + page;
         var numbers = citation.Groups["section"].Captures.Select(capture => capture.Value).ToList();
         if (numbers.Count == 0) return Path.Exists(Path.Combine(Repository.Root.FullName, page));
         return SectionsOf.GetOrAdd(page + ".md", ReadSections) is { } sections && numbers.TrueForAll(sections.Contains);
     }
 
-    /// <summary>Returns the numbers of the headings of a page, or of the rows of docs/scenarios.md.</summary>
+    /// <summary>Returns the numbers of the headings of a page, or of the rows of docs/internals/scenarios.md.</summary>
     private static IReadOnlySet<string>? ReadSections(string path)
     {
         if (!File.Exists(Path.Combine(Repository.Root.FullName, path))) return null;
         var page = new MarkdownPage(path);
-        return path == "docs/scenarios.md" ? page.Rows("").Select(row => row[0]).ToHashSet(StringComparer.Ordinal) : page.Sections;
+        return path == "docs/internals/scenarios.md"
+            ? page.Rows("").Select(row => row[0]).ToHashSet(StringComparer.Ordinal)
+            : page.Sections;
     }
 
     private static readonly string[] Folders = ["src", "tests", "docs"];
@@ -69,11 +72,11 @@ public sealed partial class CitationTests
     /// <summary>Joins the lines of comments, because a citation may continue on the next line.</summary>
     private static string Join(string text) => LineEnd().Replace(text, " ");
 
-    [GeneratedRegex(@"(?<![\w./-])(?<page>(spec|docs)/[A-Za-z][\w./-]*)( (?<section>\d+(\.\d+)*)(((, (?<section>\d+(\.\d+)*))* and | to )(?<section>\d+(\.\d+)*))?)?", RegexOptions.ExplicitCapture, Timeout.Infinite)]
+    [GeneratedRegex(@"(?<![\w./-])(?<page>(spec|internals|docs)/[A-Za-z][\w./-]*)( (?<section>\d+(\.\d+)*)(((, (?<section>\d+(\.\d+)*))* and | to )(?<section>\d+(\.\d+)*))?)?", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Citation();
 
     /// <summary>Matches names of documents that are not in the repository, and section numbers without a page.</summary>
-    [GeneratedRegex(@"\b(chain-format|p2p-anchors|network-module|orleans-facts)\b|(?<![""/])\bwire-protocol (?=\w)|\banchors,? (scenarios? )?\d+|(?<!docs/)\b[Ss]cenarios? \d+", RegexOptions.ExplicitCapture, Timeout.Infinite)]
+    [GeneratedRegex(@"\b(chain-format|p2p-anchors|network-module|orleans-facts)\b|(?<![""/])\bwire-protocol (?=\w)|\banchors,? (scenarios? )?\d+|(?<!internals/)\b[Ss]cenarios? \d+", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Unknown();
 
     [GeneratedRegex(@"(^|/)(bin|obj)/", RegexOptions.ExplicitCapture, Timeout.Infinite)]

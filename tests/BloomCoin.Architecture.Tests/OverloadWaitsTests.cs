@@ -3,7 +3,7 @@ using BloomCoin.Client;
 
 namespace BloomCoin.Architecture.Tests;
 
-/// <summary>Checks how the waits of the stages of overload in docs/architecture.md relate.</summary>
+/// <summary>Checks how the waits of the stages of overload in docs/internals/architecture.md relate.</summary>
 public sealed class OverloadWaitsTests
 {
     [Fact]

@@ -13,7 +13,7 @@ public sealed partial class PagesTests
         .EnumerateFiles("*Tests.cs", SearchOption.AllDirectories)
         .Select(file => Path.GetFileNameWithoutExtension(file.Name))];
 
-    [Theory, InlineData("limits.md"), InlineData("scenarios.md")]
+    [Theory, InlineData("limits.md"), InlineData("internals/scenarios.md")]
     public void Every_test_that_a_page_names_is_there(string page)
     {
         var named = TestsIn(Read(page));
@@ -30,7 +30,7 @@ public sealed partial class PagesTests
         Rule.Check(NamedTestsExist, "Correct the name, or add the test class.", named.Except(Classes));
     }
 
-    [Theory, InlineData("limits.md"), InlineData("scenarios.md")]
+    [Theory, InlineData("limits.md"), InlineData("internals/scenarios.md")]
     public void Each_row_ends_with_a_comment_that_names_its_tests(string page) => Rule.Check(
         $"Each row of docs/{page} names its tests.", "End the row with <!-- tests: CLASS -->.",
         new MarkdownPage($"docs/{page}").Rows("").Where(row => row[^1].Split("<!-- tests: ") is not [_, .., [_, .., ' ', '-', '-', '>']])
@@ -39,7 +39,7 @@ public sealed partial class PagesTests
     [Fact]
     public void Each_scenario_has_its_row_and_each_row_a_test()
     {
-        var rows = Row().Matches(Read("scenarios.md"));
+        var rows = Row().Matches(Read("internals/scenarios.md"));
         var numbers = rows.Select(row => int.Parse(row.Groups["number"].Value, CultureInfo.InvariantCulture));
         Assert.Equal(Enumerable.Range(1, Math.Max(Scenarios, rows.Count)), numbers);
         Assert.All(rows, row => Assert.NotEmpty(TestsIn(row.Value)));

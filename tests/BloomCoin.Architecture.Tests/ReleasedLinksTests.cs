@@ -23,9 +23,10 @@ public sealed class ReleasedLinksTests
         { "deploy/kubernetes/README.md", "let-customers-in" },
         { "docs/limits.md", "the-store" },
         { "docs/postgresql.md", "back-up-and-restore" },
+        { "docs/recovery.md", "an-empty-store" },
     };
 
-    /// <summary>The anchors of the runbooks in deploy/prometheus/alerts.yml and in the alerts on Azure, from 0.2.0 to 0.15.0.</summary>
+    /// <summary>The anchors of the runbooks in deploy/prometheus/alerts.yml and in the alerts on Azure, from 0.2.0 to 0.16.0.</summary>
     private static readonly string[] Alerts =
     [
         "bloomcallsslow", "bloomdeepreorganisation", "bloomfilesnearlimit", "bloominternalerrors", "bloommanybans", "bloommanyviolations",

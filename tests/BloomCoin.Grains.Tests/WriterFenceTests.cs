@@ -12,7 +12,7 @@ using BloomCoin.Testing;
 namespace BloomCoin.Grains.Tests;
 
 /// <summary>
-/// The fencing of old activations (docs/architecture.md). After a second activation has taken over a grain's part of the store, the first one
+/// The fencing of old activations (docs/internals/architecture.md). After a second activation has taken over a grain's part of the store, the first one
 /// acknowledges nothing more, and its callers reach an activation that knows the changes of the second.
 /// </summary>
 public sealed class WriterFenceTests : IAsyncLifetime

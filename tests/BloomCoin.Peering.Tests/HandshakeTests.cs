@@ -74,7 +74,7 @@ public sealed class HandshakeTests
     public void The_nonce_of_another_gateway_also_means_a_connection_to_itself(bool outbound) =>
         Assert.Equal(DisconnectReason.SelfConnection, Opened(outbound).OnVersion(1, OtherGateways).Refusal);
 
-    // docs/scenarios 6: the dialling side must receive the nonce to recognise its own address; the accepting side has not sent it yet.
+    // internals/scenarios 6: the dialling side must receive the nonce to recognise its own address; the accepting side has not sent it yet.
     [Theory, MemberData(nameof(Roles))]
     public void The_accepting_side_sends_VERSION_even_if_the_node_connected_to_itself(bool outbound)
     {

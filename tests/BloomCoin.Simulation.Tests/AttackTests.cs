@@ -4,7 +4,7 @@ using BloomCoin.Simulation.Propagation;
 
 namespace BloomCoin.Simulation.Tests;
 
-/// <summary>Hostile nodes in simulated networks (docs/simulation.md). The seed is fixed, so the limits hold on every machine.</summary>
+/// <summary>Hostile nodes in simulated networks (docs/internals/simulation.md). The seed is fixed, so the limits hold on every machine.</summary>
 [Trait("Needs", "Time")]
 public sealed class AttackTests
 {

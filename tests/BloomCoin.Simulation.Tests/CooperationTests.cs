@@ -2,7 +2,7 @@ using BloomCoin.Simulation.Cooperation;
 
 namespace BloomCoin.Simulation.Tests;
 
-/// <summary>Miners that share phases against miners that do not (docs/simulation.md). The seed is fixed, so the limits hold on every machine.</summary>
+/// <summary>Miners that share phases against miners that do not (docs/internals/simulation.md). The seed is fixed, so the limits hold on every machine.</summary>
 [Trait("Needs", "Time"), Trait("Part", "Shipping")]
 public sealed class CooperationTests
 {

@@ -8,7 +8,7 @@ public sealed class SealingTests
 {
     private const int Seed = 1;
 
-    [Fact]   // docs/simulation.md
+    [Fact]   // docs/internals/simulation.md
     [Trait("Part", "Shipping")]
     public void Sharing_phases_saves_rounds_but_keeps_the_mean_block_time()
     {

@@ -155,7 +155,7 @@ start_cluster() {
     check_namespace
     check_server
     $has_namespace || create_network
-    [ -s "$folder/network/token" ] || fail "$folder/network has no passwords: see docs/upgrading.md, or begin anew after $pasted_down"
+    [ -s "$folder/network/token" ] || fail "$folder/network has no passwords: see docs/changelog.md, or begin anew after $pasted_down"
     BLOOM_TOKEN="$(<"$folder/network/token")"
     export BLOOM_TOKEN
     render

@@ -9,7 +9,7 @@ internal enum AdmissionRefusal
     /// <summary>The address is banned (spec/wire-protocol 7.2).</summary>
     Banned,
 
-    /// <summary>The network has 8 pending handshakes (docs/scenarios 24).</summary>
+    /// <summary>The network has 8 pending handshakes (internals/scenarios 24).</summary>
     PendingHandshakes,
 
     /// <summary>The network would have more than a quarter of the cluster's connections (spec/wire-protocol 6.5).</summary>

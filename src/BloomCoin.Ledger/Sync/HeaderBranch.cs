@@ -326,7 +326,7 @@ internal sealed class HeaderBranch(
 
     /// <summary>
     /// Requests the headers up to the next commitment again, at most 2000, and stores their hashes. Different or fewer headers than before are a
-    /// fault of the peer (docs/scenarios 18).
+    /// fault of the peer (internals/scenarios 18).
     /// </summary>
     private async Task<HeaderStep> FetchAgain()
     {

@@ -83,7 +83,7 @@ public sealed class DoublingDeadline(TimeSpan least, TimeSpan most)
     /// <summary>The current value.</summary>
     public TimeSpan Current => least * _times;
 
-    /// <summary>Creates the limit for the range that blocks a <see cref="BlockWindow"/>: 2 s to 64 s (docs/scenarios 19).</summary>
+    /// <summary>Creates the limit for the range that blocks a <see cref="BlockWindow"/>: 2 s to 64 s (internals/scenarios 19).</summary>
     public static DoublingDeadline OfStall() => new(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(64));
 
     /// <summary>

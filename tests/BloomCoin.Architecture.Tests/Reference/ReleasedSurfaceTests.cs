@@ -10,14 +10,7 @@ public sealed class ReleasedSurfaceTests
     /// <summary>
     /// Lines of a failure that are no break, each with a comment that says why.
     /// </summary>
-    private static readonly string[] Accepted =
-    [
-        // With each of these, an only sealer could begin a second chain, on which coins were spent again.
-        "bloom network first-start", "Bloom:Mining:GuardEmptyStore", "Bloom:Mining:GuardEmptyStore: default `true`",
-
-        // --signers includes this rule.
-        "bloom network propose: `--claims`", "bloom network change: `--claims`",
-    ];
+    private static readonly string[] Accepted = [];
 
     private static readonly string[] Pages = ["bloom.md", "conditions.md", "configuration.md", "http.md", "telemetry.md"];
 

@@ -15,7 +15,7 @@ public sealed class AddressExchangeTests
 
     private static DateTimeOffset Now => TimeProvider.System.GetUtcNow();
 
-    [Fact]   // docs/scenarios 22: the honest second peer gets an answer to each PING throughout
+    [Fact]   // internals/scenarios 22: the honest second peer gets an answer to each PING throughout
     [Trait("Needs", "Time")]
     public async Task An_ADDR_flood_at_two_gateways_adds_one_address_per_gateway_and_both_still_answer()
     {
@@ -36,7 +36,7 @@ public sealed class AddressExchangeTests
         Assert.InRange((await cluster.Book.GetStatistics()).New, 1, 2);   // both gateways may have picked the same address
     }
 
-    [Fact]   // docs/scenarios 22
+    [Fact]   // internals/scenarios 22
     public async Task GET_ADDR_returns_known_addresses_once_per_connection()
     {
         await using var gateway = await Start(Options);
@@ -79,7 +79,7 @@ public sealed class AddressExchangeTests
         Assert.DoesNotContain((await gateway.Book.List(0, 1000)).Addresses, one => one.Address.Equals(IPEndPoint.Parse("127.0.0.1:9999")));
     }
 
-    [Fact]   // docs/scenarios 6: the address book marks the address as the node's own
+    [Fact]   // internals/scenarios 6: the address book marks the address as the node's own
     [Trait("Needs", "Time")]
     public async Task A_node_ignores_its_own_address_in_an_ADDR()
     {

@@ -6,7 +6,7 @@ using BloomCoin.Testing;
 
 namespace BloomCoin.Gateway.Tests.Addresses;
 
-/// <summary>docs/scenarios 22, with a fake clock.</summary>
+/// <summary>internals/scenarios 22, with a fake clock.</summary>
 public sealed class AddressIntakeTests
 {
     [Fact]

@@ -11,7 +11,7 @@ using BloomCoin.Testing.Peers;
 namespace BloomCoin.Gateway.Tests.Bans;
 
 /// <summary>
-/// spec/wire-protocol 7.2 and docs/scenarios 24, over real sockets: a ban closes the address's connections and refuses new ones from any port until
+/// spec/wire-protocol 7.2 and internals/scenarios 24, over real sockets: a ban closes the address's connections and refuses new ones from any port until
 /// it ends.
 /// </summary>
 public sealed class BanTests : IAsyncLifetime
@@ -119,7 +119,7 @@ public sealed class BanTests : IAsyncLifetime
         await Eventually.True("the address is banned", async () => (await Of("127.7.0.2").GetReputation()).Ban is not null);
     }
 
-    [Fact]   // docs/scenarios 25: bans survive a restart
+    [Fact]   // internals/scenarios 25: bans survive a restart
     [Trait("Needs", "Time")]
     public async Task A_ban_survives_a_kill()
     {

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace BloomCoin.Gateway.Tests.Bans;
 
-/// <summary>Ban updates are numbered, so that a gateway that missed one detects the gap and requests the whole list (docs/architecture.md).</summary>
+/// <summary>Ban updates are numbered, so that a gateway that missed one detects the gap and requests the whole list (docs/internals/architecture.md).</summary>
 public sealed class BanViewTests
 {
     private static readonly Guid Epoch = Guid.NewGuid();

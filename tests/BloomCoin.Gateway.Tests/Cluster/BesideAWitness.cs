@@ -5,7 +5,7 @@ namespace BloomCoin.Gateway.Tests.Cluster;
 
 /// <summary>
 /// Base class for tests against the reference gateway. An honest peer stays connected during each test and must get all its answers
-/// (docs/scenarios.md).
+/// (docs/internals/scenarios.md).
 /// </summary>
 public abstract class BesideAWitness(ReferenceGateway gateway) : IAsyncLifetime
 {

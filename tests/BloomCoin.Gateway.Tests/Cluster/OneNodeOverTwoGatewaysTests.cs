@@ -16,7 +16,7 @@ public sealed class OneNodeOverTwoGatewaysTests(OneNodeOverTwoGatewaysTests.Node
     /// <summary>An address whose budget and score no other test has changed.</summary>
     private string Stranger { get; } = ScriptedPeer.NewAddress().ToString();
 
-    [Fact]   // docs/scenarios 24: a ban applies at every gateway, to open connections and to new ones
+    [Fact]   // internals/scenarios 24: a ban applies at every gateway, to open connections and to new ones
     public async Task A_ban_earned_at_one_gateway_closes_and_refuses_connections_at_the_other()
     {
         await using var honest = await _cluster.Witness(ScriptedPeer.NewAddress().ToString(), gateway: 1);
@@ -30,7 +30,7 @@ public sealed class OneNodeOverTwoGatewaysTests(OneNodeOverTwoGatewaysTests.Node
         Assert.False(await again.IsAnswered());
     }
 
-    [Theory]   // docs/scenarios 23: the node processes at most one budget, whatever the number of gateways
+    [Theory]   // internals/scenarios 23: the node processes at most one budget, whatever the number of gateways
     [InlineData(MessageType.Ping, 100)]
     [InlineData(MessageType.GetAddr, 100)]
     [InlineData(MessageType.Mempool, 100)]

@@ -6,7 +6,7 @@ using BloomCoin.Testing.Processes;
 
 namespace BloomCoin.Gateway.Tests.Cluster;
 
-/// <summary>spec/wire-protocol 3.4, and docs/scenarios 6: a node that connects to itself, directly or through another gateway.</summary>
+/// <summary>spec/wire-protocol 3.4, and internals/scenarios 6: a node that connects to itself, directly or through another gateway.</summary>
 [Trait("Needs", "Time")]
 public sealed class SelfConnectionTests
 {

@@ -7,7 +7,7 @@ namespace BloomCoin.Gateway.Tests.Connections;
 
 /// <summary>
 /// spec/wire-protocol 1 and 2: TCP does not preserve message boundaries, so the result must not depend on how the stream is split.
-/// docs/scenarios 1 to 4 and 12.
+/// internals/scenarios 1 to 4 and 12.
 /// </summary>
 public sealed class FramingTests(ReferenceGateway gateway) : BesideAWitness(gateway)
 {
@@ -88,7 +88,7 @@ public sealed class FramingTests(ReferenceGateway gateway) : BesideAWitness(gate
         await ExpectViolation(peer);
     }
 
-    [Theory]   // spec/wire-protocol 2.2; docs/scenarios 12
+    [Theory]   // spec/wire-protocol 2.2; internals/scenarios 12
     [InlineData(MessageType.GetBlocks, 501, 32)]
     [InlineData(MessageType.GetTx, 1001, 32)]
     [InlineData(MessageType.Mempool, 5001, 32)]

@@ -78,7 +78,7 @@ public sealed class MessageLimitsTests : IDisposable
         await peer.ExpectAnswerToPing(2);   // no further block arrives
     }
 
-    [Fact]   // docs/scenarios 23
+    [Fact]   // internals/scenarios 23
     public async Task Connections_of_one_address_share_one_budget()
     {
         var left = 100;

@@ -25,7 +25,7 @@ public sealed class AdmissionTests : IAsyncLifetime
         _gateway.Dispose();
     }
 
-    [Fact]   // docs/scenarios 24
+    [Fact]   // internals/scenarios 24
     public void A_ninth_pending_handshake_of_one_network_is_refused_until_another_completes_or_ends()
     {
         var admission = Make(maxConnections: 1000);
@@ -42,7 +42,7 @@ public sealed class AdmissionTests : IAsyncLifetime
         Assert.NotNull(Admit(admission, "10.1.0.10"));
     }
 
-    [Fact]   // docs/scenarios 24: a whole IPv6 /32 counts as one network, like an IPv4 /16
+    [Fact]   // internals/scenarios 24: a whole IPv6 /32 counts as one network, like an IPv4 /16
     public void An_IPv6_32_prefix_counts_as_one_network()
     {
         var admission = Make(maxConnections: 1000);

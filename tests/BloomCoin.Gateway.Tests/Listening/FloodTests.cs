@@ -8,7 +8,7 @@ using BloomCoin.Testing.Peers;
 namespace BloomCoin.Gateway.Tests.Listening;
 
 /// <summary>
-/// docs/scenarios 24, over real connections: a thousand new connections do not displace the honest peers. The networks are subnets of 127.0.0.0/8.
+/// internals/scenarios 24, over real connections: a thousand new connections do not displace the honest peers. The networks are subnets of 127.0.0.0/8.
 /// </summary>
 [Trait("Needs", "Time")]
 public sealed class FloodTests(ITestOutputHelper output) : IAsyncLifetime

@@ -112,7 +112,7 @@ public sealed class DiscoveryTests
         Assert.Null((await Find(gateway, sameNetwork.EndPoint)).LastTry);
     }
 
-    [Fact]   // docs/scenarios 25: after a restart, a node first dials the outbound peers that it had before
+    [Fact]   // internals/scenarios 25: after a restart, a node first dials the outbound peers that it had before
     [Trait("Needs", "Time")]
     public async Task After_a_kill_a_node_first_dials_its_last_good_peer()
     {

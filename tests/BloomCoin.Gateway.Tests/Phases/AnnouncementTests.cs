@@ -93,7 +93,7 @@ public sealed class AnnouncementTests : PhaseSessions
         Assert.Empty(Gateway.Peers.Notes);
     }
 
-    [Theory, InlineData(float.NaN), InlineData(float.PositiveInfinity), InlineData(1.5f), InlineData(-0.1f)]   // spec/wire-protocol 2: malformed; docs/scenarios 26
+    [Theory, InlineData(float.NaN), InlineData(float.PositiveInfinity), InlineData(1.5f), InlineData(-0.1f)]   // spec/wire-protocol 2: malformed; internals/scenarios 26
     public async Task A_coherence_out_of_range_ends_the_connection(float coherence)
     {
         await using var witness = await SessionPair.Witness(Gateway);

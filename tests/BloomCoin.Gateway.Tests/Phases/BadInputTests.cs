@@ -12,7 +12,7 @@ public sealed class BadInputTests : PhaseSessions
 {
     public static TheoryData<float> Lies => [float.NaN, float.PositiveInfinity, float.NegativeInfinity, -0.001f, 1.001f, float.MaxValue, float.Epsilon];
 
-    [Theory, MemberData(nameof(Lies))]   // docs/scenarios 26: rejected before any arithmetic
+    [Theory, MemberData(nameof(Lies))]   // internals/scenarios 26: rejected before any arithmetic
     public async Task A_coherence_that_is_not_a_number_or_out_of_range_is_invalid_and_not_acknowledged(float coherence)
     {
         await using var witness = await SessionPair.Witness(Gateway);
@@ -32,7 +32,7 @@ public sealed class BadInputTests : PhaseSessions
         else await ExpectInvalid(pair);
     }
 
-    [Fact]   // docs/scenarios 16: a penalty, no change to the merge, no relay
+    [Fact]   // internals/scenarios 16: a penalty, no change to the merge, no relay
     public async Task A_false_coherence_changes_nothing_and_other_peers_are_still_acknowledged()
     {
         await using var witness = await SessionPair.Witness(Gateway);

@@ -32,7 +32,7 @@ public sealed class PhasePathTests
         Assert.Equal(Merge(one, other), TestPhases.Of(await first.Expect(MessageType.Phase)));
     }
 
-    [Fact]   // docs/scenarios 16
+    [Fact]   // internals/scenarios 16
     [Trait("Needs", "Time")]
     public async Task A_false_coherence_is_neither_acknowledged_nor_relayed()
     {

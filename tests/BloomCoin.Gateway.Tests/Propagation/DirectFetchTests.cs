@@ -55,7 +55,7 @@ public sealed class DirectFetchTests : IAsyncDisposable
         await Eventually.Passes(() => Assert.Equal(11, _gateway.Chain.Offers.Count));
     }
 
-    [Fact]   // docs/scenarios 19
+    [Fact]   // internals/scenarios 19
     public async Task A_silent_announcer_delays_a_block_by_400_ms_and_a_trusted_one_is_asked_next()
     {
         var peers = await Establish(4);
@@ -75,7 +75,7 @@ public sealed class DirectFetchTests : IAsyncDisposable
         Assert.Single(_gateway.Chain.Offers);
     }
 
-    [Fact]   // docs/scenarios 19
+    [Fact]   // internals/scenarios 19
     public async Task An_announcer_that_has_not_delivered_after_two_seconds_gets_a_penalty()
     {
         var peer = (await Establish(1))[0];

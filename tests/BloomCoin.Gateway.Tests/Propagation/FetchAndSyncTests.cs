@@ -65,7 +65,7 @@ public sealed class FetchAndSyncTests : IAsyncLifetime
         Assert.Contains(Held + 1, peer.HeadersAsked);
     }
 
-    [Fact]   // docs/scenarios 19
+    [Fact]   // internals/scenarios 19
     public async Task A_peer_that_announces_a_block_first_and_never_sends_it_does_not_keep_it_away()
     {
         var never = new TaskCompletionSource();

@@ -7,7 +7,7 @@ using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Tests.Propagation;
 
-/// <summary>spec/wire-protocol 5.4: a new block is sent as BLOCK to fanout peers and as HEADERS to all others. docs/scenarios 20 and 21.</summary>
+/// <summary>spec/wire-protocol 5.4: a new block is sent as BLOCK to fanout peers and as HEADERS to all others. internals/scenarios 20 and 21.</summary>
 public sealed class PropagationTests
 {
     [Theory, InlineData(1), InlineData(3), InlineData(6)]   // Bloom:Gossip:Fanout

@@ -38,7 +38,7 @@ public sealed class TransactionPathTests
         Assert.Equal(Payload(Wire.Inventory(payment.Id())), await late.Expect(MessageType.Mempool));
     }
 
-    [Fact]   // spec/wire-protocol 6 and docs/scenarios 23: an honest peer gets its answers during the flood
+    [Fact]   // spec/wire-protocol 6 and internals/scenarios 23: an honest peer gets its answers during the flood
     [Trait("Needs", "Time")]
     public async Task A_flood_of_invalid_transactions_delays_no_other_peer()
     {

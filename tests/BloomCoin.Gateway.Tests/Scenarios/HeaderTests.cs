@@ -8,7 +8,7 @@ using BloomCoin.Testing.Peers;
 
 namespace BloomCoin.Gateway.Tests.Scenarios;
 
-/// <summary>docs/scenarios 13 to 16, over TCP: headers that are invalid, do not connect to the chain, or have a time in the future.</summary>
+/// <summary>internals/scenarios 13 to 16, over TCP: headers that are invalid, do not connect to the chain, or have a time in the future.</summary>
 public sealed class HeaderTests : IAsyncLifetime
 {
     private const int Held = 30, TimestampAt = 68, OrderParameterAt = 80;

@@ -5,7 +5,7 @@ using BloomCoin.Testing.Peers;
 
 namespace BloomCoin.Gateway.Tests.Scenarios;
 
-/// <summary>docs/scenarios 25: a gateway is killed in the middle of a sync. The node has two gateways with one peer each.</summary>
+/// <summary>internals/scenarios 25: a gateway is killed in the middle of a sync. The node has two gateways with one peer each.</summary>
 [Trait("Needs", "Time")]
 public sealed class LostGatewayTests(ReferenceGateway reference)
 {

@@ -6,7 +6,7 @@ using BloomCoin.Testing.Peers;
 
 namespace BloomCoin.Gateway.Tests.Scenarios;
 
-/// <summary>docs/scenarios 20: an unsolicited block is accepted only when it connects near the tip.</summary>
+/// <summary>internals/scenarios 20: an unsolicited block is accepted only when it connects near the tip.</summary>
 [Trait("Needs", "Time")]
 public sealed class NearTheTipTests
 {

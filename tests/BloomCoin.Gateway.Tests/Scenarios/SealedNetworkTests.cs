@@ -18,7 +18,7 @@ using BloomCoin.Testing.Peers;
 namespace BloomCoin.Gateway.Tests.Scenarios;
 
 /// <summary>
-/// docs/scenarios 29: attacks over real TCP on a sealed network of three mining nodes that trust nobody (spec/networks 2). After each attack the nodes must agree on a chain of
+/// internals/scenarios 29: attacks over real TCP on a sealed network of three mining nodes that trust nobody (spec/networks 2). After each attack the nodes must agree on a chain of
 /// true blocks that has gone on at its usual pace.
 /// </summary>
 [Trait("Needs", "Time")]

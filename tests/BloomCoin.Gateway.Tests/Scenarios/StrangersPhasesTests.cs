@@ -10,7 +10,7 @@ using BloomCoin.Testing.Peers;
 namespace BloomCoin.Gateway.Tests.Scenarios;
 
 /// <summary>
-/// docs/scenarios 27: a stranger sends 63 equal phases with coherence 1, which would make every miner that adopts them bloom. Two nodes trust each
+/// internals/scenarios 27: a stranger sends 63 equal phases with coherence 1, which would make every miner that adopts them bloom. Two nodes trust each
 /// other, but not the stranger.
 /// </summary>
 [Trait("Needs", "Time")]

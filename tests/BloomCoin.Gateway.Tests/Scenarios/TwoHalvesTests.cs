@@ -5,7 +5,7 @@ using BloomCoin.Testing.Peers;
 
 namespace BloomCoin.Gateway.Tests.Scenarios;
 
-/// <summary>docs/scenarios 25: a network partition between two nodes with two real gateways each, over TCP.</summary>
+/// <summary>internals/scenarios 25: a network partition between two nodes with two real gateways each, over TCP.</summary>
 [Trait("Needs", "Time")]
 public sealed class TwoHalvesTests : IAsyncLifetime
 {

@@ -87,7 +87,7 @@ internal sealed class SessionPair : IAsyncDisposable
     }
 
     /// <summary>
-    /// Connects an honest peer to a shared gateway. It must get all its answers during the test (docs/scenarios.md). Its session never times out,
+    /// Connects an honest peer to a shared gateway. It must get all its answers during the test (docs/internals/scenarios.md). Its session never times out,
     /// because the test checks only the deadlines of the other sessions.
     /// </summary>
     public static async Task<HonestWitness> Witness(SessionContext shared)

@@ -7,7 +7,7 @@ using BloomCoin.Testing.Peers;
 namespace BloomCoin.Gateway.Tests.Sessions;
 
 /// <summary>
-/// docs/scenarios 1, 4, 5, 10 and 11. In each, an honest second peer of the same gateway must get an answer to its PINGs throughout, and after each
+/// internals/scenarios 1, 4, 5, 10 and 11. In each, an honest second peer of the same gateway must get an answer to its PINGs throughout, and after each
 /// step of the fake clock.
 /// </summary>
 public sealed class HonestPeerTests : IAsyncLifetime

@@ -7,7 +7,7 @@ using Orleans.Core.Internal;
 
 namespace BloomCoin.Gateway.Tests.Sessions;
 
-/// <summary>spec/wire-protocol 3, tested by a peer that connects to the gateway. docs/scenarios 6 to 9.</summary>
+/// <summary>spec/wire-protocol 3, tested by a peer that connects to the gateway. internals/scenarios 6 to 9.</summary>
 public sealed class InboundHandshakeTests(ReferenceGateway gateway) : BesideAWitness(gateway)
 {
     public static TheoryData<MessageType> TypesOutOfTurn =>
@@ -129,7 +129,7 @@ public sealed class InboundHandshakeTests(ReferenceGateway gateway) : BesideAWit
         await ExpectEnd(peer, DisconnectReason.ProtocolViolation);
     }
 
-    [Fact]   // spec/wire-protocol 3.4: a self-connection; the VERSION shows the dialling side that it dialled itself (docs/scenarios 6)
+    [Fact]   // spec/wire-protocol 3.4: a self-connection; the VERSION shows the dialling side that it dialled itself (internals/scenarios 6)
     public async Task A_VERSION_with_this_nodes_nonce_is_answered_and_then_refused()
     {
         ulong nonce;

@@ -46,7 +46,7 @@ public sealed class SlowPeerTests
         Assert.True(pair.Connection.IsOpen);
     }
 
-    [Fact]   // docs/scenarios 11
+    [Fact]   // internals/scenarios 11
     public async Task A_peer_that_does_not_read_for_90_s_is_disconnected()
     {
         await using var pair = await SessionPair.Establish(receiveBuffer: 4096);

@@ -15,7 +15,7 @@ public sealed class AddressBookGrainTests
 {
     private static readonly AddressQuery Any = new(1, [], []);
 
-    [Fact]   // docs/scenarios 22: all gateways share one address book
+    [Fact]   // internals/scenarios 22: all gateways share one address book
     public async Task A_flood_of_one_network_fills_at_most_64_buckets_whichever_gateways_it_comes_through()
     {
         await using var cluster = await Start();
@@ -25,7 +25,7 @@ public sealed class AddressBookGrainTests
         Assert.InRange((await cluster.Book.GetStatistics()).New, 1000, 64 * 64);
     }
 
-    [Fact]   // docs/scenarios 25: addresses survive a crash
+    [Fact]   // internals/scenarios 25: addresses survive a crash
     public async Task What_was_learnt_two_seconds_ago_survives_a_kill()
     {
         await using var cluster = await Start();

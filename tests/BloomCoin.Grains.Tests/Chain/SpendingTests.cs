@@ -123,7 +123,7 @@ public sealed class SpendingTests : IAsyncLifetime
         Assert.Equal(heavier.Tip, (await _cluster.Store.ReadTip())!.Hash);
     }
 
-    [Fact]   // docs/scenarios 20
+    [Fact]   // internals/scenarios 20
     public async Task An_unsolicited_block_is_accepted_only_near_the_tip()
     {
         var branch = PayingBranch.FromGenesis(_alice).Extend(200);

@@ -10,7 +10,7 @@ using Orleans.TestingHost;
 
 namespace BloomCoin.Grains.Tests.Placement;
 
-/// <summary>Gateways can die at any time, so grains with state are placed on compute silos (docs/architecture.md).</summary>
+/// <summary>Gateways can die at any time, so grains with state are placed on compute silos (docs/internals/architecture.md).</summary>
 [Trait("Needs", "Time")]
 public sealed class PlacementTests(ClusterOfRoles shared) : IClassFixture<ClusterOfRoles>
 {

@@ -5,7 +5,7 @@ using BloomCoin.Testing;
 
 namespace BloomCoin.Grains.Tests.Sync;
 
-/// <summary>docs/scenarios 25 on two silos: the silo that hosts the sync, the chain's writer or the peers' grains dies during a sync.</summary>
+/// <summary>internals/scenarios 25 on two silos: the silo that hosts the sync, the chain's writer or the peers' grains dies during a sync.</summary>
 [Trait("Needs", "Time")]
 public sealed class LostSiloTests : IAsyncLifetime
 {

@@ -52,7 +52,7 @@ public sealed class SyncTests : IAsyncLifetime
     }
 
     [Fact, Trait("Needs", "Time")]
-    public async Task A_claimed_height_without_headers_does_not_block_the_sync_and_has_no_penalty()   // docs/scenarios 17
+    public async Task A_claimed_height_without_headers_does_not_block_the_sync_and_has_no_penalty()   // internals/scenarios 17
     {
         var liar = new ScriptedPeer("peer:liar", TestBranch.FromGenesis());
         await _cluster.Connect(liar, claims: uint.MaxValue);
@@ -94,7 +94,7 @@ public sealed class SyncTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_block_that_breaks_a_rule_ends_the_connection_and_another_peer_delivers_it()   // docs/scenarios 21
+    public async Task A_block_that_breaks_a_rule_ends_the_connection_and_another_peer_delivers_it()   // internals/scenarios 21
     {
         var branch = TestBranch.FromGenesis().Extend(20, nonce: 1);
         var bad = new ScriptedPeer("peer:bad-block", branch)

@@ -79,7 +79,7 @@ public sealed class PhaseContributionsTests
         Assert.InRange(Merge().Coherence, 0, 0.001);
     }
 
-    [Fact]   // spec/networks 4.2, docs/scenarios 27
+    [Fact]   // spec/networks 4.2, internals/scenarios 27
     public void Untrusted_peers_are_shown_but_not_merged()
     {
         for (var i = 0; i < 50; i++) Put((ulong)(1000 + i), new ushort[Oscillators.Count], network: 7);

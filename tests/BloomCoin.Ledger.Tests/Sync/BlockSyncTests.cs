@@ -5,7 +5,7 @@ using BloomCoin.Ledger.Tests.Support;
 
 namespace BloomCoin.Ledger.Tests.Sync;
 
-/// <summary>spec/wire-protocol 5: the parallel download of blocks, also from slow and hostile peers (docs/scenarios 19 and 21).</summary>
+/// <summary>spec/wire-protocol 5: the parallel download of blocks, also from slow and hostile peers (internals/scenarios 19 and 21).</summary>
 public sealed class BlockSyncTests
 {
     private static readonly TestBranch Branch = TestBranch.FromGenesis().Extend(9_000, nonce: 1);
@@ -28,7 +28,7 @@ public sealed class BlockSyncTests
         Assert.All(peers, peer => Assert.Equal(0, peer.CountOf(PeerEvent.SlowResponse)));
     }
 
-    [Fact]   // docs/scenarios 19
+    [Fact]   // internals/scenarios 19
     public void A_stalled_first_range_is_requested_from_another_peer_after_2_s()
     {
         var staller = Connect(new ScriptedPeer("peer:staller", Branch) { BeforeBlocks = _ => Never() }, claims: 9_001);
@@ -60,7 +60,7 @@ public sealed class BlockSyncTests
         Assert.True(silent.CountOf(PeerEvent.SlowResponse) >= 1);
     }
 
-    [Fact]   // docs/scenarios 21
+    [Fact]   // internals/scenarios 21
     public void An_invalid_block_after_a_hundred_valid_ones_ends_the_connection_and_another_peer_delivers_it()
     {
         var bad = Branch.Blocks[101].Hash;

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace BloomCoin.Ledger.Tests.Sync;
 
-/// <summary>The deadline of requests for headers, and the number of peers that are asked in parallel (docs/scenarios 17 and 19).</summary>
+/// <summary>The deadline of requests for headers, and the number of peers that are asked in parallel (internals/scenarios 17 and 19).</summary>
 public sealed class HeaderDeadlineTests
 {
     private static readonly TestBranch Genesis = TestBranch.FromGenesis();

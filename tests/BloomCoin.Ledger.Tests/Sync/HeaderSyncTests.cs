@@ -5,7 +5,7 @@ using BloomCoin.Ledger.Tests.Support;
 namespace BloomCoin.Ledger.Tests.Sync;
 
 /// <summary>
-/// spec/wire-protocol 5: headers first, from the peer that proves the most work; a claimed height is only a hint (docs/scenarios 13 to 18).
+/// spec/wire-protocol 5: headers first, from the peer that proves the most work; a claimed height is only a hint (internals/scenarios 13 to 18).
 /// </summary>
 public sealed class HeaderSyncTests
 {
@@ -16,7 +16,7 @@ public sealed class HeaderSyncTests
     /// </summary>
     private static readonly TestBranch Heavy = TestBranch.FromGenesis().Extend(861, nonce: 1, seconds: 1);
 
-    [Fact]   // docs/scenarios 17
+    [Fact]   // internals/scenarios 17
     public void A_claimed_height_without_headers_costs_one_request_per_minute()
     {
         var scene = new SyncScene(Heavy);
@@ -28,7 +28,7 @@ public sealed class HeaderSyncTests
         Assert.Null(liar.Verdict);
     }
 
-    [Fact]   // docs/scenarios 17
+    [Fact]   // internals/scenarios 17
     public void An_endless_chain_with_little_work_is_abandoned_at_a_bound_and_delays_no_other_peer()
     {
         var scene = new SyncScene(Heavy.ForkAt(800));
@@ -84,7 +84,7 @@ public sealed class HeaderSyncTests
         Assert.Equal(0, slow.CountOf(PeerEvent.SlowResponse));
     }
 
-    [Fact, Trait("Needs", "Time")]   // docs/scenarios 18: a peer must be able to repeat the headers that it has sent
+    [Fact, Trait("Needs", "Time")]   // internals/scenarios 18: a peer must be able to repeat the headers that it has sent
     public void A_peer_that_repeats_only_part_of_its_headers_contradicts_itself()
     {
         var (ours, theirs) = LongFork();
@@ -115,7 +115,7 @@ public sealed class HeaderSyncTests
         Assert.Equal(theirs.Blocks.Skip(11).Select(block => block.Hash), scene.Chain.Appended);
     }
 
-    [Fact, Trait("Needs", "Time")]   // docs/scenarios 18
+    [Fact, Trait("Needs", "Time")]   // internals/scenarios 18
     public void Headers_that_differ_when_they_are_requested_again_end_the_connection()
     {
         var (ours, theirs) = LongFork();
@@ -138,7 +138,7 @@ public sealed class HeaderSyncTests
         }
     }
 
-    [Theory]   // docs/scenarios 18: a reorganisation near the peer's tip is not a contradiction
+    [Theory]   // internals/scenarios 18: a reorganisation near the peer's tip is not a contradiction
     [InlineData(10_000u, true)]
     [InlineData(2_050u, false)]
     public void An_answer_that_does_not_follow_the_previous_one_is_a_fault_only_far_below_the_peers_tip(uint claims, bool isFault)
@@ -153,7 +153,7 @@ public sealed class HeaderSyncTests
         Assert.Equal(isFault ? PeerFault.InvalidHeader : null, peer.Verdict?.Fault);
     }
 
-    [Fact]   // docs/scenarios 13
+    [Fact]   // internals/scenarios 13
     public void Headers_of_one_message_that_do_not_follow_each_other_end_the_connection()
     {
         var branch = TestBranch.FromGenesis().Extend(30, nonce: 1);
@@ -168,7 +168,7 @@ public sealed class HeaderSyncTests
         Assert.Equal((PeerFault.InvalidHeader, 0), (peer.Verdict!.Value.Fault, peer.Script.Delivered));
     }
 
-    [Fact]   // docs/scenarios 15
+    [Fact]   // internals/scenarios 15
     public void A_header_too_far_in_the_future_has_no_penalty_and_is_requested_again_later()
     {
         var scene = new SyncScene(Genesis);
@@ -205,7 +205,7 @@ public sealed class HeaderSyncTests
         scene.UntilTip(theirs.Tip, withinSeconds: 10);
     }
 
-    [Fact]   // docs/scenarios 25: after a partition both halves agree on the chain with more work
+    [Fact]   // internals/scenarios 25: after a partition both halves agree on the chain with more work
     public void A_chain_of_equal_height_with_more_work_is_found_without_an_announcement()
     {
         var shared = TestBranch.FromGenesis().Extend(20, nonce: 1);

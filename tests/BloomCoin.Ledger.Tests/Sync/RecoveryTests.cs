@@ -4,7 +4,7 @@ using BloomCoin.Ledger.Tests.Support;
 namespace BloomCoin.Ledger.Tests.Sync;
 
 /// <summary>
-/// Continuation after the loss of a silo, a gateway or the store (docs/scenarios 25), and after a round without progress (spec/wire-protocol 6.2,
+/// Continuation after the loss of a silo, a gateway or the store (internals/scenarios 25), and after a round without progress (spec/wire-protocol 6.2,
 /// sync_timeout).
 /// </summary>
 public sealed class RecoveryTests
@@ -24,7 +24,7 @@ public sealed class RecoveryTests
         ExpectEachBlockOnce();
     }
 
-    [Fact]   // docs/scenarios 25: a gateway is killed during a sync
+    [Fact]   // internals/scenarios 25: a gateway is killed during a sync
     public void After_the_loss_of_a_gateway_the_peers_of_the_other_continue()
     {
         var lost = new[] { Connect("peer:a"), Connect("peer:b") };
@@ -35,7 +35,7 @@ public sealed class RecoveryTests
         ExpectEachBlockOnce();
     }
 
-    [Fact]   // docs/scenarios 25: at once, without waiting for the deadline of 2 s
+    [Fact]   // internals/scenarios 25: at once, without waiting for the deadline of 2 s
     public void The_requests_to_a_lost_gateways_peers_go_to_others_at_the_next_tick()
     {
         ScenePeer[] lost = [Silent("peer:a"), Silent("peer:b")];

@@ -39,7 +39,7 @@ public sealed class SyncCandidatesTests
         }
     }
 
-    [Fact]   // docs/scenarios 25: two halves of the network at the same height agree on the chain with more work
+    [Fact]   // internals/scenarios 25: two halves of the network at the same height agree on the chain with more work
     public void A_peer_without_news_is_asked_once_after_all_peers_with_news()
     {
         var low = Peer(10);
@@ -154,7 +154,7 @@ public sealed class SyncCandidatesTests
         Assert.Equal(failed, Next(5));
     }
 
-    [Fact]   // docs/scenarios 17
+    [Fact]   // internals/scenarios 17
     public void A_peer_without_more_headers_is_asked_again_after_a_higher_claim_an_announcement_or_a_minute()
     {
         var peer = Peer(20);

@@ -20,7 +20,7 @@ public sealed class DatabaseTests : IAsyncDisposable
 
     private readonly List<string> _banned = [];
 
-    [Fact]   // docs/architecture.md: a single writer
+    [Fact]   // docs/internals/architecture.md: a single writer
     public async Task A_cluster_without_its_database_answers_from_memory_reports_failures_and_recovers()
     {
         var told = 0;

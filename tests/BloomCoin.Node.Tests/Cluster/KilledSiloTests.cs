@@ -13,7 +13,7 @@ using BloomCoin.Peering.Protocol;
 namespace BloomCoin.Node.Tests.Cluster;
 
 /// <summary>
-/// docs/scenarios 25 with processes: kills both silos of a cluster, one after the other, while it mines, gossips and syncs with another node, and an application,
+/// internals/scenarios 25 with processes: kills both silos of a cluster, one after the other, while it mines, gossips and syncs with another node, and an application,
 /// which finds the silos in the database, follows the events. New silos have joined before, and replace them.
 /// </summary>
 [Collection(SiloCluster.OneAtATime)]

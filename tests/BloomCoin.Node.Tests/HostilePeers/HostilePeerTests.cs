@@ -5,14 +5,14 @@ namespace BloomCoin.Node.Tests.HostilePeers;
 
 /// <summary>
 /// Hostile peers that cost a node memory or time, over TCP: the node reaches the tip of the honest one, and answers all its PINGs
-/// (docs/scenarios 10 and 17).
+/// (internals/scenarios 10 and 17).
 /// </summary>
 [Trait("Needs", "Time")]
 public sealed class HostilePeerTests
 {
     private static ServedChain Reference => ReferenceChain.Served;
 
-    [Fact]   // docs/scenarios 17: headers with little work are rejected at a limit, with constant memory and before any block is requested
+    [Fact]   // internals/scenarios 17: headers with little work are rejected at a limit, with constant memory and before any block is requested
     public Task Endless_headers_with_little_work()
     {
         // The blocks are five times too fast, so 861 of them have as much work as tens of thousands of the easiest.
@@ -33,7 +33,7 @@ public sealed class HostilePeerTests
         }.Run();
     }
 
-    [Fact]   // docs/scenarios 10 for an answer: each block arrives in time, but the answer never ends
+    [Fact]   // internals/scenarios 10 for an answer: each block arrives in time, but the answer never ends
     public Task A_peer_that_sends_blocks_too_slowly() => new Meeting(
         new PeerScript(Hostile(2), Reference) { Claims = 2_501, BeforeBlock = _ => Task.Delay(TimeSpan.FromSeconds(1), TimeProvider.System) })
     {

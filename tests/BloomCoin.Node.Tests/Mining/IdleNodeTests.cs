@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace BloomCoin.Node.Tests.Mining;
 
-/// <summary>News are pushed, so a node with nothing to do makes no grain calls but its heartbeats (docs/architecture.md).</summary>
+/// <summary>News are pushed, so a node with nothing to do makes no grain calls but its heartbeats (docs/internals/architecture.md).</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Trait("Needs", "Time")]
 [Collection(Waiting.First)]

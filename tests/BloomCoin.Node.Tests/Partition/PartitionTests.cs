@@ -9,7 +9,7 @@ using Npgsql;
 namespace BloomCoin.Node.Tests.Partition;
 
 /// <summary>
-/// docs/scenarios 25 with separate hosts: network partitions between the silos of a mining cluster, in which all sockets stay open. The database
+/// internals/scenarios 25 with separate hosts: network partitions between the silos of a mining cluster, in which all sockets stay open. The database
 /// ensures that there is one tip, even if two silos believe to be the writer.
 /// </summary>
 [Collection(SiloCluster.OnSeparateHosts)]

@@ -13,7 +13,7 @@ using BloomCoin.Node.Tests.Relay;
 namespace BloomCoin.Node.Tests.Partition;
 
 /// <summary>
-/// A single writer for the mempool (docs/architecture.md), with separate hosts: the silo that hosts the mempool is separated from the other silos but not
+/// A single writer for the mempool (docs/internals/architecture.md), with separate hosts: the silo that hosts the mempool is separated from the other silos but not
 /// from the database, or paused. Another silo takes over, and the first one continues until it learns of it. Meanwhile, clients of both spend the
 /// same outputs. BLOOM_KILL_ROUNDS sets the number of rounds, up to fifty; by default there is one, and the silo is separated.
 /// </summary>

@@ -6,7 +6,7 @@ using CsCheck;
 
 namespace BloomCoin.Peering.Tests.Addresses;
 
-/// <summary>docs/scenarios 22: addresses from one network or announced by one network fill few buckets, which depend on a secret.</summary>
+/// <summary>internals/scenarios 22: addresses from one network or announced by one network fill few buckets, which depend on a secret.</summary>
 public sealed class AddressPlacementTests
 {
     private static readonly Gen<NetworkAddress> Address =

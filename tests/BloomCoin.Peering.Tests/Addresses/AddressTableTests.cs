@@ -7,7 +7,7 @@ public sealed class AddressTableTests
 {
     private readonly Book _book = new();
 
-    [Fact]   // docs/scenarios 22
+    [Fact]   // internals/scenarios 22
     public void One_source_network_never_fills_more_than_64_buckets()
     {
         for (var index = 0; index < 50_000; index++) _book.Add(Book.Numbered(index), Book.Stranger + (UInt128)(index % 256));
@@ -38,7 +38,7 @@ public sealed class AddressTableTests
     [Theory, InlineData("127.0.0.1:8333"), InlineData("8.8.8.8:0"), InlineData("203.0.113.1:8333")]
     public void An_address_that_cannot_be_dialled_is_not_stored(string address) => Assert.False(_book.Add(address));
 
-    [Fact]   // docs/scenarios 6
+    [Fact]   // internals/scenarios 6
     public void This_nodes_own_address_is_removed_and_not_accepted_again()
     {
         var own = Book.At("8.1.1.1:8333");

@@ -64,7 +64,7 @@ public sealed class EvictionTests
             Assert.Equal(Choose(candidates, key), Choose([.. friends, .. candidates], key));
         });
 
-    [Fact]   // docs/scenarios 24
+    [Fact]   // internals/scenarios 24
     public void Old_fast_and_useful_peers_survive_1000_connections_from_one_network() =>
         Gen.Select(Gen.ULong, Gen.Int[30, 125]).Seeded().Sample((key, room) =>
         {

@@ -3,7 +3,7 @@ using CsCheck;
 
 namespace BloomCoin.Peering.Tests.Admission;
 
-/// <summary>docs/scenarios 24: at most 8 pending handshakes of one prefix.</summary>
+/// <summary>internals/scenarios 24: at most 8 pending handshakes of one prefix.</summary>
 public sealed class PendingHandshakesTests
 {
     private readonly PendingHandshakes _pending = new();

@@ -39,7 +39,7 @@ public sealed class CountedMessageTests
         Assert.Equal(cap, Payload(prefix, most, most * size).Length);
     }
 
-    [Theory, MemberData(nameof(Lists))]   // spec/wire-protocol 2.2: a count outside the range is malformed, docs/scenarios 12
+    [Theory, MemberData(nameof(Lists))]   // spec/wire-protocol 2.2: a count outside the range is malformed, internals/scenarios 12
     public void A_count_outside_its_range_is_malformed(MessageType type, string prefix, int least, int most, int size)
     {
         int[] counts = least == 0 ? [most + 1, ushort.MaxValue] : [least - 1, most + 1, ushort.MaxValue];

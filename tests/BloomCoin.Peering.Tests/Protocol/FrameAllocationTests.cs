@@ -20,7 +20,7 @@ public sealed class FrameAllocationTests
         });
     }
 
-    [Fact]   // docs/scenarios 1: peers that announce 32 MiB use no memory until the bytes arrive
+    [Fact]   // internals/scenarios 1: peers that announce 32 MiB use no memory until the bytes arrive
     public void An_announced_length_allocates_nothing()
     {
         var atCap = Hex.Bytes("424c4300 10 02000000 0000000000000000");      // a BLOCK of 32 MiB is incomplete

@@ -7,7 +7,7 @@ public sealed class FrameReaderTests
 {
     private const byte LaterType = 0x7F;
 
-    [Theory]   // docs/scenarios 2: a wrong magic is detected at the first byte that differs
+    [Theory]   // internals/scenarios 2: a wrong magic is detected at the first byte that differs
     [InlineData("43")]
     [InlineData("424d")]
     [InlineData("424c44")]
@@ -41,7 +41,7 @@ public sealed class FrameReaderTests
         Assert.True(frame.Payload.IsEmpty);
     }
 
-    [Theory, MemberData(nameof(Samples.Types), MemberType = typeof(Samples))]   // spec/wire-protocol 2, docs/scenarios 1
+    [Theory, MemberData(nameof(Samples.Types), MemberType = typeof(Samples))]   // spec/wire-protocol 2, internals/scenarios 1
     public void A_length_over_the_cap_is_refused_from_the_header_alone(MessageType type)
     {
         MessageCaps.TryGet(type, out var cap);
@@ -88,7 +88,7 @@ public sealed class FrameReaderTests
         AssertViolation(ProtocolViolation.BadChecksum, Header(MessageType.Ping, 8, checksum: 0xA6BB133C_00000000));
     }
 
-    [Fact]   // spec/wire-protocol 1, docs/scenarios 3
+    [Fact]   // spec/wire-protocol 1, internals/scenarios 3
     public void A_checksum_of_other_bytes_is_refused_once_the_payload_is_there()
     {
         byte[] frame = [.. Header(MessageType.Ping, 8, checksum: 0xA6BB133D), .. Hex.Bytes("000000000000002a")];

@@ -2,10 +2,10 @@ using CsCheck;
 
 namespace BloomCoin.Peering.Tests.Protocol;
 
-/// <summary>docs/scenarios 4: the result does not depend on how TCP splits or joins frames.</summary>
+/// <summary>internals/scenarios 4: the result does not depend on how TCP splits or joins frames.</summary>
 public sealed class FrameSplitTests
 {
-    [Theory, MemberData(nameof(Samples.Types), MemberType = typeof(Samples))]   // docs/scenarios 4
+    [Theory, MemberData(nameof(Samples.Types), MemberType = typeof(Samples))]   // internals/scenarios 4
     public void Every_proper_prefix_of_a_frame_is_incomplete(MessageType type)
     {
         var frame = Samples.Frame(type);
@@ -18,7 +18,7 @@ public sealed class FrameSplitTests
         }
     }
 
-    [Theory, MemberData(nameof(Samples.Types), MemberType = typeof(Samples))]   // docs/scenarios 4
+    [Theory, MemberData(nameof(Samples.Types), MemberType = typeof(Samples))]   // internals/scenarios 4
     public void What_follows_a_frame_does_not_matter(MessageType type)
     {
         var frame = Samples.Frame(type);
@@ -28,7 +28,7 @@ public sealed class FrameSplitTests
         Assert.Equal(Samples.Payload(type), seen.Payload.ToArray());
     }
 
-    [Fact]   // docs/scenarios 4: any division into segments gives the same frames in the same order
+    [Fact]   // internals/scenarios 4: any division into segments gives the same frames in the same order
     public void Any_segmentation_of_a_stream_yields_the_same_frames()
     {
         var types = Enum.GetValues<MessageType>().Where(type => type != MessageType.None).ToArray();

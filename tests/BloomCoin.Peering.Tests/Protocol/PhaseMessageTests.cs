@@ -62,7 +62,7 @@ public sealed class PhaseMessageTests
         Assert.Equal([new(41, 0), new(42, Zc), new(43, 1)], pairs);
     }
 
-    [Theory]   // spec/wire-protocol 4, docs/scenarios 26: refused before it is used in any computation
+    [Theory]   // spec/wire-protocol 4, internals/scenarios 26: refused before it is used in any computation
     [InlineData("00000000", ProtocolViolation.None)]
     [InlineData("80000000", ProtocolViolation.None)]                  // -0 is 0
     [InlineData("3f800000", ProtocolViolation.None)]                  // 1

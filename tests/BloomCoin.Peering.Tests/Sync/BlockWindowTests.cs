@@ -43,7 +43,7 @@ public sealed class BlockWindowTests
         Assert.Empty(Assign(_peers));
     }
 
-    [Fact]   // docs/scenarios 19
+    [Fact]   // internals/scenarios 19
     public void The_range_that_blocks_the_window_is_requested_from_a_second_peer_after_2_s_and_a_third_after_4_more()
     {
         _known = 11;
@@ -166,7 +166,7 @@ public sealed class BlockWindowTests
         Assert.False(_window.CanGoOn(_peers[..1], _known, evenSilent: true));
     }
 
-    [Fact]   // docs/scenarios 21
+    [Fact]   // internals/scenarios 21
     public void After_an_invalid_block_the_rest_is_requested_from_another_peer()
     {
         _known = 11;

@@ -3,7 +3,7 @@ using CsCheck;
 
 namespace BloomCoin.Peering.Tests.Sync;
 
-/// <summary>docs/scenarios 19: the timeout doubles when it is missed and shrinks when it is met.</summary>
+/// <summary>internals/scenarios 19: the timeout doubles when it is missed and shrinks when it is met.</summary>
 public sealed class DoublingDeadlineTests
 {
     [Fact]

@@ -4,7 +4,7 @@ namespace BloomCoin.Testing.Peers;
 
 /// <summary>
 /// An honest peer that stays connected during a scenario and sends PINGs as often as the protocol allows. Disposing it fails if a
-/// PING was not answered or if the connection is closed (docs/scenarios.md).
+/// PING was not answered or if the connection is closed (docs/internals/scenarios.md).
 /// </summary>
 public sealed class HonestWitness : IAsyncDisposable
 {

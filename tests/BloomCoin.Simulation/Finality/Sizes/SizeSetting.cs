@@ -85,7 +85,7 @@ internal sealed record SizeResult(SizeSetting Setting, BlockCost Cost, double Be
     /// <summary>The first check that has failed; null if none has.</summary>
     public string? Fault { get; init; }
 
-    /// <summary>Lists the promises of docs/simulation.md that the run has broken.</summary>
+    /// <summary>Lists the promises of docs/internals/simulation.md that the run has broken.</summary>
     public IEnumerable<string> FindBroken()
     {
         if (Fault is not null) yield return Fault;

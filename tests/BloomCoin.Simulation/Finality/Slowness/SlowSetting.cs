@@ -81,7 +81,7 @@ internal sealed record SlowResult(SlowSetting Setting, double Before, double Dur
     /// <summary>What else went wrong: false conditions, penalties, a noisy log, or a failed check of the simulation.</summary>
     public required IReadOnlyList<string> Faults { get; init; }
 
-    /// <summary>Lists the promises of docs/simulation.md that the run has broken.</summary>
+    /// <summary>Lists the promises of docs/internals/simulation.md that the run has broken.</summary>
     public IEnumerable<string> FindBroken()
     {
         var (delay, isOneOfFour) = (Setting.Delay.TotalSeconds, Setting.Node == SlowNode.OneOfFour);
