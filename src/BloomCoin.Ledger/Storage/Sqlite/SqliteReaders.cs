@@ -65,6 +65,9 @@ internal sealed class SqliteReaders(SqliteDataSource source) : IDisposable
         public void Dispose()
         {
             _prepared.Dispose();
+
+            // After a failed rollback, the connection would keep its snapshot in the pool, and fail every later query.
+            if (raw.sqlite3_get_autocommit(connection.Handle) == 0) SqliteConnection.ClearPool(connection);
             connection.Dispose();
         }
     }

@@ -114,11 +114,13 @@ internal sealed partial class SqliteStatement(StoreSession db, string sql) : IDi
         return statement;
     }
 
-    private sqlite3_stmt Prepare()
+    private sqlite3_stmt Prepare() => _prepared ??= db.Prepared?.Raw.Take(sql) ?? Compile();
+
+    /// <remarks>A failed or interrupted call returns a null handle. It must not be kept, because SQLite would dereference it.</remarks>
+    private sqlite3_stmt Compile()
     {
-        _prepared ??= db.Prepared?.Raw.Take(sql);
-        if (_prepared is null) Check(raw.sqlite3_prepare_v2(_connection, sql, out _prepared));
-        return _prepared;
+        Check(raw.sqlite3_prepare_v2(_connection, sql, out var statement));
+        return statement;
     }
 
     private SqliteStatement Check(int result)
