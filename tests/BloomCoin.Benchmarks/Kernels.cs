@@ -25,10 +25,7 @@ internal sealed class Kernels(bool isQuick)
 
     private static async Task Run<T>(Job job, params IColumn[] columns)
     {
-        // A dry job calls each method once. It also accepts a debug build, which the tests may be.
-        var config = ManualConfig.CreateMinimumViable().AddColumn(columns)
-            .AddJob((Sizes.IsSmoke ? Job.Dry : job).WithToolchain(InProcessEmitToolchain.Instance))
-            .WithOption(ConfigOptions.DisableOptimizationsValidator, Sizes.IsSmoke);
+        var config = ManualConfig.CreateMinimumViable().AddColumn(columns).AddJob(job.WithToolchain(InProcessEmitToolchain.Instance));
         var summary = await Task.Run(() => BenchmarkRunner.Run<T>(config));
 
         // BenchmarkDotNet only prints its failures.

@@ -18,8 +18,8 @@ internal sealed class NodeUnderTest : IDisposable
     public static readonly string[] Program =
         Environment.GetEnvironmentVariable("BLOOM_BENCH_NODE") is { Length: > 0 } other ? [other] : ["dotnet", Path.Combine(AppContext.BaseDirectory, "BloomCoin.Node.dll")];
 
-    /// <summary>The variables that make the runtime compile each method once and optimised. A smoke run is too short for that.</summary>
-    private static readonly string[] Optimised = Sizes.IsSmoke ? [] : ["DOTNET_TieredCompilation=0", "DOTNET_ReadyToRun=0"];
+    /// <summary>The variables that make the runtime compile each method once and optimised.</summary>
+    private static readonly string[] Optimised = ["DOTNET_TieredCompilation=0", "DOTNET_ReadyToRun=0"];
 
     private readonly NodePorts _ports = NodePorts.Free();
     private readonly ChildProcess _process;
@@ -88,9 +88,6 @@ internal sealed class NodeUnderTest : IDisposable
         try
         {
             await node._process.ReadLine("is ready on");
-
-            // Several nodes start before a row is printed. Without this line, a test could take slow starts for a hang.
-            if (Sizes.IsSmoke) await Console.Error.WriteLineAsync("a node is ready");
             return node;
         }
         catch

@@ -10,7 +10,7 @@ internal sealed class Payers : IDisposable
 {
     public const ulong Fee = 400;
 
-    public static readonly int Count = Sizes.Peers(1000);
+    public const int Count = 1000;
 
     private static readonly bool UsesMarks = Environment.GetEnvironmentVariable("BLOOM_BENCH_MARKS") != "no";
 

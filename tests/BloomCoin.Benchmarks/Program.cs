@@ -11,7 +11,7 @@ using BloomCoin.Benchmarks.Sockets;
 using BloomCoin.Benchmarks.Sync;
 using BloomCoin.Node.Hosting;
 
-const string Quick = "--quick", List = "--list", NeoFolder = "--neo";
+const string Quick = "--quick", NeoFolder = "--neo";
 
 // These run with the node's settings of the runtime, which leave the number of workers to the program.
 if (args is [CountedSilo.Verb or CrowdProcesses.Verb or BareGateway.Verb or BareRoute.Verb, ..]) ThreadPoolWidth.Start();
@@ -56,61 +56,52 @@ var baseline = Environment.GetEnvironmentVariable("BLOOM_BENCH_BASELINE");
 var kernels = new Kernels(isQuick);
 Benchmark[] benchmarks =
 [
-    new("headers", kernels.MeasureLong<HeaderBenchmark>, Smoke.Alone),
+    new("headers", kernels.MeasureLong<HeaderBenchmark>),
     new("blocks", async () =>
     {
         await kernels.MeasureLong<BlockBenchmark>();
         if (!isQuick) await CostlyBlockBenchmark.Run();
-    }, Smoke.Alone),
+    }),
     new("phases", async () =>
     {
         await kernels.MeasureShort<MergeBenchmark>();
         await kernels.MeasureShort<CoherenceBenchmark>();
         await kernels.MeasureShort<KuramotoBenchmark>();
-    }, Smoke.Alone),
-    new("merge", MergeComparison.Run, Smoke.WithNumPy),
+    }),
+    new("merge", MergeComparison.Run),
     new("disk", DiskBenchmark.Run),
-    new("aged", AgedBenchmark.Run, Smoke.WithPostgreSql),
-    new("questions", QuestionsBenchmark.Run, Smoke.WithPostgreSql),
+    new("aged", AgedBenchmark.Run),
+    new("questions", QuestionsBenchmark.Run),
     new("receive", () => ReceiveBenchmark.Run(isQuick)),
     new("accept", AcceptBenchmark.Run),
-    new("scale", ScaleBenchmark.Run, Smoke.WithPostgreSql),
-    new("latency", LatencyBenchmark.Run, Smoke.WithPostgreSql),
+    new("scale", ScaleBenchmark.Run),
+    new("latency", LatencyBenchmark.Run),
     new("neo", () => NeoBenchmark.Run(neo!)) { Lack = NeoBenchmark.FindLack(neo) },
     new("baseline", () => NeoBenchmark.RunBeside(baseline!))
     {
         Lack = File.Exists(baseline) ? null : "BLOOM_BENCH_BASELINE must name the BloomCoin.Node.dll of an earlier release",
     },
-    new("overload", OverloadBenchmark.Run, Smoke.WithPostgreSql),
-    new("readers", ReadersBenchmark.Run, Smoke.WithPostgreSql),
-    new("wallet", WalletBenchmark.Run, Smoke.Alone),
+    new("overload", OverloadBenchmark.Run),
+    new("readers", ReadersBenchmark.Run),
+    new("wallet", WalletBenchmark.Run),
 ];
 
-var offered = Array.FindAll(benchmarks, benchmark => !Sizes.IsSmoke || benchmark.Smoke != Smoke.None);
-string[] names = [.. args.Where(name => name is not (Quick or List or Sizes.SmokeOption))];
+string[] names = [.. args.Where(name => name is not (Quick or Sizes.SmokeOption))];
 
 // --quick runs only the benchmarks that take seconds, with fewer repetitions. Do not use its figures in docs/performance.md.
 if (names is [] && isQuick) names = ["phases", "headers", "blocks", "receive", "accept"];
-if (Array.Find(names, name => !offered.Any(benchmark => benchmark.Name == name)) is { } unknown)
+if (Array.Find(names, name => !benchmarks.Any(benchmark => benchmark.Name == name)) is { } unknown)
 {
-    await Console.Error.WriteLineAsync($"bench: {unknown} is not one of: {string.Join(", ", offered.Select(benchmark => benchmark.Name))}");
+    await Console.Error.WriteLineAsync($"bench: {unknown} is not one of: {string.Join(", ", benchmarks.Select(one => one.Name))}");
     return 2;
 }
 
-Benchmark[] chosen = names is [] ? offered : [.. names.Select(name => offered.First(benchmark => benchmark.Name == name)).Distinct()];
-if (args.Contains(List))
-{
-    foreach (var benchmark in chosen)
-        Console.WriteLine(Sizes.IsSmoke && benchmark.SmokeNeed is { } need ? $"{benchmark.Name} {need}" : benchmark.Name);
-    return 0;
-}
-
+Benchmark[] chosen = names is [] ? benchmarks : [.. names.Distinct().Select(name => benchmarks.First(one => one.Name == name))];
 foreach (var lacking in chosen.Where(benchmark => benchmark.Lack is not null))
 {
     await Console.Error.WriteLineAsync($"bench: {lacking.Name} {(names is [] ? "is left out" : "cannot run")}: {lacking.Lack}");
     if (names is not []) return 2;
 }
 
-if (Sizes.IsSmoke) Console.WriteLine("This is a smoke run: loads and networks are smaller than the tables say, and no figure is valid.");
 foreach (var benchmark in chosen.Where(benchmark => benchmark.Lack is null)) await benchmark.Run();
 return Environment.ExitCode;

@@ -5,7 +5,7 @@ internal static class RowFilter
 {
     public static bool HasNetwork(string name) => Has("BLOOM_BENCH_NETWORKS", name) ?? true;
 
-    public static bool HasPart(string title, bool byDefault = true) => Has("BLOOM_BENCH_PARTS", title) ?? byDefault;
+    public static bool HasPart(string title) => Has("BLOOM_BENCH_PARTS", title) ?? true;
 
     private static bool? Has(string variable, string title) =>
         Environment.GetEnvironmentVariable(variable)?.Split(',').Any(part => title.Contains(part, StringComparison.Ordinal));

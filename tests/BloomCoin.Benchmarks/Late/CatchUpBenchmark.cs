@@ -38,7 +38,7 @@ internal sealed class CatchUpBenchmark(FastChain chain, LateNodes nodes)
     /// <param name="earlier">The database with <see cref="FastChain.Earlier"/>; null on SQLite.</param>
     private async Task Compare(string store, NodeUnderTest source, string? earlier)
     {
-        foreach (var start in LateBenchmark.Includes("sync") ? Sizes.Cases(0, chain.EarlierHeight) : [chain.EarlierHeight])
+        foreach (var start in RowFilter.HasPart("sync") ? (int[])[0, chain.EarlierHeight] : [chain.EarlierHeight])
         {
             using var folder = nodes.CreateFolder(earlier is null && start > 0 ? chain.Earlier : null);
             var database = earlier is null ? null : await (start > 0 ? _server!.CopyDatabase(earlier) : _server!.CreateDatabase());
@@ -46,15 +46,15 @@ internal sealed class CatchUpBenchmark(FastChain chain, LateNodes nodes)
                 ? [folder.Setting]
                 : ["--Bloom:Storage:Provider=PostgreSql", $"--Bloom:Storage:ConnectionString={database}"];
             _store = database ?? Path.Combine(folder.Path, ChainStorage.ChainFile);
-            var peers = NodeUnderTest.ConnectTo(LateBenchmark.Includes("sync") ? [source] : []);
+            var peers = NodeUnderTest.ConnectTo(RowFilter.HasPart("sync") ? [source] : []);
             using var node = await nodes.Start([.. storage, .. peers]);
-            if (LateBenchmark.Includes("sync"))
+            if (RowFilter.HasPart("sync"))
             {
                 await Measure($"{store}: sync from {start:n0}", node,
                     async () => await nodes.AwaitHeight(node, start + chain.Height - chain.EarlierHeight) - start);
             }
 
-            if (start == 0 || !LateBenchmark.Includes("follow")) continue;
+            if (start == 0 || !RowFilter.HasPart("follow")) continue;
             var client = await node.Client();
             await Measure($"{store}: follow blocks", node, () => FollowBlocks(client));
             await Measure($"{store}: follow payments", node, () => FollowPayments(node));

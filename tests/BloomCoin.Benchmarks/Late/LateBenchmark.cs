@@ -10,15 +10,12 @@ namespace BloomCoin.Benchmarks.Late;
 internal static class LateBenchmark
 {
     private static readonly int Blocks =
-        Sizes.Blocks(int.Parse(Environment.GetEnvironmentVariable("BLOOM_BENCH_BLOCKS") ?? "1000000", CultureInfo.InvariantCulture));
-
-    /// <summary>Returns whether a part runs. A smoke run leaves out the replacement, because the new sealer waits for 15 s.</summary>
-    public static bool Includes(string part) => RowFilter.HasPart(part, byDefault: !(Sizes.IsSmoke && part == "replace"));
+        int.Parse(Environment.GetEnvironmentVariable("BLOOM_BENCH_BLOCKS") ?? "1000000", CultureInfo.InvariantCulture);
 
     /// <param name="store">SQLite or PostgreSQL; null for both.</param>
     public static async Task Run(string? store)
     {
-        if (!((string[])["sync", "follow", "heap", "replace"]).Any(Includes)) return;
+        if (!((string[])["sync", "follow", "heap", "replace"]).Any(RowFilter.HasPart)) return;
         var folder = Directory.CreateTempSubdirectory("bloom-bench-");
         try
         {
@@ -27,10 +24,10 @@ internal static class LateBenchmark
             await chain.Create();
             Console.WriteLine($"{Blocks:n0} fast blocks take {new FileInfo(chain.Whole).Length / Blocks:n0} bytes each on SQLite");
             using var nodes = new LateNodes(chain, folder);
-            if (Includes("sync") || Includes("follow")) await new CatchUpBenchmark(chain, nodes).Run(store);
+            if (RowFilter.HasPart("sync") || RowFilter.HasPart("follow")) await new CatchUpBenchmark(chain, nodes).Run(store);
             if (store is not (null or "SQLite")) return;
-            if (Includes("heap")) await SmallHeapBenchmark.Run(chain, nodes);
-            if (Includes("replace")) await new ReplacementBenchmark(chain, nodes).Run();
+            if (RowFilter.HasPart("heap")) await SmallHeapBenchmark.Run(chain, nodes);
+            if (RowFilter.HasPart("replace")) await new ReplacementBenchmark(chain, nodes).Run();
         }
         finally
         {

@@ -29,7 +29,7 @@ internal static class SmallHeapBenchmark
         await AskAllHeaders(chain, source);
         Print("a stranger asks for every header", source);
 
-        var parts = Sizes.Runs(Kills + 1);
+        var parts = Kills + 1;
         for (var part = 1; part <= parts; part++)
         {
             using var node = await nodes.Start([synced.Setting, .. NodeUnderTest.ConnectTo([source])], Limited);   // its end is a kill

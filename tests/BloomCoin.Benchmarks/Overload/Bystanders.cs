@@ -22,7 +22,7 @@ internal sealed class Bystanders(Deployment network, Senders senders, Func<Trans
     public async Task Run(CancellationToken end)
     {
         var requests = new List<Task>();
-        using var timer = new PeriodicTimer(Sizes.Seconds(1), TimeProvider.System);
+        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1), TimeProvider.System);
         do requests.AddRange(Pay(), Probe());
         while (await timer.WaitForNextTickAsync(CancellationToken.None) && !end.IsCancellationRequested);
         await Task.WhenAll(requests);

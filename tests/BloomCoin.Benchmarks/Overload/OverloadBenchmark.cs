@@ -13,8 +13,8 @@ internal sealed class OverloadBenchmark(string name, Deployment network)
 {
     private const int Clients = 400;
 
-    private static readonly NetworkPlan Plan = new(Sizes.Nodes(4), MinBlockTimeMs: 200);
-    private static readonly TimeSpan Duration = Sizes.Seconds(PaymentLoad.SecondsOr(30)), Settling = Sizes.Seconds(3);
+    private static readonly NetworkPlan Plan = new(4, MinBlockTimeMs: 200);
+    private static readonly TimeSpan Duration = TimeSpan.FromSeconds(PaymentLoad.SecondsOr(30)), Settling = TimeSpan.FromSeconds(3);
     private static readonly Manner Usual = new(UsesOrleans: false, IsPatient: true);
     private static readonly Manner[] Manners = [Usual, new(false, false), new(true, true), new(true, false)];
 
@@ -56,9 +56,9 @@ internal sealed class OverloadBenchmark(string name, Deployment network)
             if (final < 0.8 * rate) break;
         }
 
-        foreach (var (manner, times) in Manners.SelectMany(manner => Sizes.Cases(2, 5).Select(times => (manner, times))))
+        foreach (var (manner, times) in Manners.SelectMany(manner => ((int[])[2, 5]).Select(times => (manner, times))))
             await MeasureChosen($"{times} times, {manner}", Batches((int)Math.Max(1, times * _best), manner));
-        await Task.Delay(Sizes.Seconds(10) - Settling, TimeProvider.System);
+        await Task.Delay(TimeSpan.FromSeconds(10) - Settling, TimeProvider.System);
         await MeasureChosen("600 a second, 10 s later", Batches(600, Usual));
 
         // The chain has grown since the first rows. These controls tell that from the effects of the overload.
@@ -66,7 +66,7 @@ internal sealed class OverloadBenchmark(string name, Deployment network)
         await MeasureChosen($"the best load, {bestLoad} a second, again", Batches(bestLoad, Usual));
 
         Func<CancellationToken, Task> Batches(int rate, Manner manner) =>
-            end => _senders.SendBatches(Sizes.Limit(Math.Max(rate, 20), 100), manner, end);
+            end => _senders.SendBatches(Math.Max(rate, 20), manner, end);
     }
 
     /// <summary>Measures an only sealer on a quarter of a core.</summary>
@@ -74,14 +74,14 @@ internal sealed class OverloadBenchmark(string name, Deployment network)
     {
         await MeasureRow("warm-up", Singles(32, Usual));
         quota.Assign([network.Entries[0].Process.Id]);
-        quota.Impose(Sizes.IsSmoke ? ProcessorQuota.Cores : 0.25);
+        quota.Impose(0.25);
         _best = await MeasureRow("64 clients", Singles(64, Usual));
         foreach (var manner in Manners) await MeasureChosen($"{Clients} clients, {manner}", Singles(Clients, manner));
-        await Task.Delay(Sizes.Seconds(10) - Settling, TimeProvider.System);
+        await Task.Delay(TimeSpan.FromSeconds(10) - Settling, TimeProvider.System);
         await MeasureChosen("64 clients, 10 s later", Singles(64, Usual));
 
         Func<CancellationToken, Task> Singles(int clients, Manner manner) =>
-            end => _senders.SendSingles(Sizes.Limit(clients, 2), manner, end);
+            end => _senders.SendSingles(clients, manner, end);
     }
 
     private Task MeasureChosen(string title, Func<CancellationToken, Task> send) =>
@@ -90,7 +90,7 @@ internal sealed class OverloadBenchmark(string name, Deployment network)
     /// <summary>Prints the row of a load, and returns the payments that became final in a second.</summary>
     private async Task<double> MeasureRow(string title, Func<CancellationToken, Task> send)
     {
-        _senders.Prepare(Sizes.Payments((int)(2 * Math.Max(600, _best) * (Settling + Duration).TotalSeconds)));
+        _senders.Prepare((int)(2 * Math.Max(600, _best) * (Settling + Duration).TotalSeconds));
         using var end = new CancellationTokenSource(Settling + Duration, TimeProvider.System);
         var (lines, sending, bystanders) = (CountLogLines(), send(end.Token), new Bystanders(network, _senders, _till));
         await Task.Delay(Settling, TimeProvider.System);

@@ -15,7 +15,7 @@ internal sealed class Audience : IAsyncDisposable
 {
     public const int FullNodes = 20;
 
-    private static readonly int Peers = Sizes.Peers(3000);
+    private const int Peers = 3000;
 
     private readonly CancellationTokenSource _end = new();
     private readonly List<ListeningPeer> _peers = [];

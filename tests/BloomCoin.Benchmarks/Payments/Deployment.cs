@@ -78,7 +78,7 @@ internal sealed class Deployment : IAsyncDisposable
         string[] shared = [.. settings, "--Bloom:Storage:Provider=PostgreSql", $"--Bloom:Storage:ConnectionString={database}"];
         var compute = await all.Add("compute silo", [.. shared, "--Bloom:Roles=Compute"], all._keys[0]);
         string[] gateway = [.. shared, "--Bloom:Roles=Gateway", .. NodeUnderTest.ConnectTo(others)];
-        while (all.Entries.Count < Sizes.Nodes(plan.Gateways)) all.Entries = [.. all.Entries, await all.Add("gateway", gateway)];
+        while (all.Entries.Count < plan.Gateways) all.Entries = [.. all.Entries, await all.Add("gateway", gateway)];
         (all.Nodes, all.FirstNode) = ([all.Entries[0], .. others], [compute, .. all.Entries]);
     });
 
@@ -105,7 +105,7 @@ internal sealed class Deployment : IAsyncDisposable
     }
 
     /// <inheritdoc cref="Payers.Divide"/>
-    public Task DivideCoins(int outputs) => new PaymentLoad(this, Payers.Divide(Sizes.Coins(outputs)), together: 1).Run(connections: 1);
+    public Task DivideCoins(int outputs) => new PaymentLoad(this, Payers.Divide(outputs), together: 1).Run(connections: 1);
 
     /// <summary>Returns the sum of a metric over all processes.</summary>
     public async Task<double> Sum(string metric) =>

@@ -17,14 +17,10 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
 
     private static readonly string[] Settings = [Deployment.Untrusting, "--Bloom:Gateway:MaxConnections=4000"];
 
-    private static readonly NetworkPlan Fast = new(Sizes.Nodes(4), MinBlockTimeMs);
+    private static readonly NetworkPlan Fast = new(4, MinBlockTimeMs);
 
-    /// <summary>A network that continues without one of its sealers.</summary>
-    private static readonly NetworkPlan Tolerant = Fast with { Sealers = Sizes.Nodes(4, needed: 3) };
-
-    /// <summary>The names of the networks to measure; null for all. Starting all of them would take a smoke run minutes.</summary>
-    private static readonly string? Networks =
-        Environment.GetEnvironmentVariable("BLOOM_BENCH_NETWORKS") ?? (Sizes.IsSmoke ? "fast,timeline" : null);
+    /// <summary>The names of the networks to measure; null for all.</summary>
+    private static readonly string? Networks = Environment.GetEnvironmentVariable("BLOOM_BENCH_NETWORKS");
 
     private static readonly int Seconds = PaymentLoad.SecondsOr(300);
 
@@ -32,7 +28,7 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
     private static readonly Load Steady = new("500 a second", 500 * Seconds, Together: 10, PerSecond: 500);
     private static readonly Load Full = new("full", 500 * Seconds, Together: 100, PerSecond: null);
     private static readonly Load WarmUp = Steady with { Title = "warm-up", Count = 500 * Math.Min(Seconds, 30) };
-    private static readonly Load Sparse = new("one after a pause", Sizes.Runs(7), Together: 1, PerSecond: 1 / Pause);
+    private static readonly Load Sparse = new("one after a pause", 7, Together: 1, PerSecond: 1 / Pause);
 
     /// <summary>About 800 blocks. The node optimises a method after 500 calls, and many methods are called once for each block.</summary>
     private static readonly Load LongWarmUp = new(WarmUp.Title, 40 * 170, Together: 1, PerSecond: 40);
@@ -51,13 +47,13 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
         await Measure("timeline", Fast, run => run.MeasureTimeline());
         await Measure("short", Fast with { MinBlockTimeMs = 100 }, run => run.MeasureRows(WarmUp, Light, Steady));
         await Measure("cost", Fast, run => run.MeasureCosts());
-        await Measure("dead", Tolerant, run => run.MeasureDead());
+        await Measure("dead", Fast, run => run.MeasureDead());
         await Measure("keyless", Fast, run => run.MeasureKeyless());
         await Measure("cluster", Fast, run => run.MeasureRows(WarmUp, Steady), Deployment.OnPostgreSql);
         await Measure("distant", Fast with { Delay = TimeSpan.FromMilliseconds(40) }, run => run.MeasureRows(WarmUp, Steady));
-        await Measure("busy", Fast with { Sealers = Sizes.Nodes(3) }, run => run.MeasureBusy());
+        await Measure("busy", Fast with { Sealers = 3 }, run => run.MeasureBusy());
         await Measure("alone", Fast with { Sealers = 1 }, run => run.MeasureRows(Light with { Count = Light.Count / 5 }));
-        await Measure("faults", Tolerant with { Delay = TimeSpan.Zero }, run => run.MeasureFaults());
+        await Measure("faults", Fast with { Delay = TimeSpan.Zero }, run => run.MeasureFaults());
         await Measure("signer", Fast, run => run.MeasureSigners());
         Environment.SetEnvironmentVariable(HeapLimit, null);
     }
@@ -75,7 +71,7 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
     private async Task MeasureLoads(params Load[] loads)
     {
         await MeasureRows([WarmUp, .. loads]);
-        var pause = Sizes.Seconds(Seconds / 10.0);
+        var pause = TimeSpan.FromSeconds(Seconds / 10.0);
         await Task.Delay(pause, TimeProvider.System);
         var before = await network.ReadCpu();
         await Task.Delay(pause, TimeProvider.System);
@@ -103,7 +99,7 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
             var row = new Load($"{perSecond} a second", perSecond * seconds, Together: 1, perSecond);
             var figures = await MeasureRow(row);
             var cores = figures.Processes.Average(process => process.Cores);
-            return (figures.Rate, figures.Blocks * figures.Rate / row.Payments, cores / figures.Check.TotalSeconds);
+            return (figures.Rate, figures.Blocks * figures.Rate / row.Count, cores / figures.Check.TotalSeconds);
         }
     }
 
@@ -119,7 +115,7 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
     {
         network.Entries = network.Nodes;
         await MeasureRow(LongWarmUp);
-        await Timeline.Measure(network, [.. network.Payers.Pay(Sizes.Payments(100 * 30))], Connections, perSecond: 100);
+        await Timeline.Measure(network, [.. network.Payers.Pay(100 * 30)], Connections, perSecond: 100);
     }
 
     /// <summary>Compares a shop's own node with a sealer of the same network, in turns. The highest rate fills two cores.</summary>
@@ -153,7 +149,7 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
             var seconds = PaymentLoad.SecondsOr(10);
             var warmUp = LongWarmUp with { Count = Math.Min(LongWarmUp.Count, 40 * 5 * seconds) };
             await Task.WhenAll(MeasureRow(warmUp), external.MeasureRow(warmUp));
-            foreach (var (title, run, delay, medians) in Enumerable.Repeat(signers, Sizes.Runs(3)).SelectMany(turn => turn))
+            foreach (var (title, run, delay, medians) in Enumerable.Repeat(signers, 3).SelectMany(turn => turn))
             {
                 agents.SetDelay(delay);
                 await run.MeasureRow(Light with { Title = $"100 a second, {title}", Count = 100 * seconds });
@@ -174,7 +170,7 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
     private async Task MeasureFaults()
     {
         await MeasureRows(WarmUp);
-        await During("a sealer is paused for a minute", seconds: 90, () => network.Nodes[^1].Pause(Sizes.Seconds(60)));
+        await During("a sealer is paused for a minute", seconds: 90, () => network.Nodes[^1].Pause(TimeSpan.FromSeconds(60)));
         await During("a link is cut every 3 s", seconds: 40, CutLinks);
         await During("a new node joins", seconds: 60, () => network.AddReader());
         await new PaymentLoad(network, [.. network.Payers.Pay(100)], together: 1).Run(connections: 1);
@@ -183,8 +179,8 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
 
         async Task CutLinks()
         {
-            foreach (var link in new Random(1).GetItems(network.Links.SkipLast(1).ToArray(), Sizes.Runs(10)))
-                await Task.WhenAll(link.Reset(), Task.Delay(Sizes.Seconds(3), TimeProvider.System));
+            foreach (var link in new Random(1).GetItems(network.Links.SkipLast(1).ToArray(), 10))
+                await Task.WhenAll(link.Reset(), Task.Delay(TimeSpan.FromSeconds(3), TimeProvider.System));
         }
     }
 
@@ -198,7 +194,7 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
         {
             audience.ForgetHeaders();
             await MeasureRow(load);
-            Console.WriteLine($"| | lost peers, fetches, last header, streams' p99 | {await audience.TakeReport(load.Payments)} |");
+            Console.WriteLine($"| | lost peers, fetches, last header, streams' p99 | {await audience.TakeReport(load.Count)} |");
         }
     }
 
@@ -209,7 +205,7 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
 
     private async Task<LoadFigures> MeasureRow(Load row, Func<Task>? fault = null)
     {
-        var payments = network.Payers.Pay(row.Payments).ToArray();
+        var payments = network.Payers.Pay(row.Count).ToArray();
         var load = new PaymentLoad(network, payments, row.Together) { Client = await network.Entries[0].Client() };
         var (running, memory) = (load.Measure(row.PerSecond is null ? 8 : Connections, row.PerSecond, fault), 0L);
         do memory = Math.Max(memory, network.FirstNode.Max(silo => silo.Memory));
@@ -229,8 +225,5 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
         return figures;
     }
 
-    private sealed record Load(string Title, int Count, int Together, double? PerSecond)
-    {
-        public int Payments => Sizes.Payments(Count);
-    }
+    private sealed record Load(string Title, int Count, int Together, double? PerSecond);
 }

@@ -19,20 +19,21 @@ internal sealed class WalletBenchmark(Deployment network, NodeApi api, BloomWall
 
     private const int ManyCoins = 200;
 
-    private static readonly int Payees = Sizes.Payments(2000), SmallCoins = Sizes.Coins(60_000), Batched = Sizes.Payments(15_000);
+    private const int Payees = 2000, SmallCoins = 60_000, Batched = 15_000, Turns = 3;
 
     private static readonly Load[] OneCoin =
     [
         .. from overOrleans in (bool[])[false, true]
            from shape in ((int Programs, int Threshold)[])[(1, 1), (4, 1), (1, 2)]
-           select new Load("one coin", overOrleans, shape.Programs, shape.Threshold, Sizes.Limit(100, 10)),
+           select new Load("one coin", overOrleans, shape.Programs, shape.Threshold, 100),
     ];
 
     private static readonly Load[] ManyCalls =
-        [.. OneCoin.Where(load => load.Programs == 1).Select(load => load with { Part = "1000 calls", Calls = Sizes.Limit(1000, 20) })];
+        [.. OneCoin.Where(load => load.Programs == 1).Select(load => load with { Part = "1000 calls", Calls = 1000 })];
 
     /// <summary>A load is measured in the last two of its first five seconds. A baseline with many coins needs no such start.</summary>
-    private static readonly TimeSpan Start = Sizes.Seconds(3), End = Start + Sizes.Seconds(2), BaselineStart = Sizes.Seconds(1);
+    private static readonly TimeSpan Start = TimeSpan.FromSeconds(3), End = Start + TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan BaselineStart = TimeSpan.FromSeconds(1);
 
     private readonly OneKeyLoad.Run? _release = Environment.GetEnvironmentVariable("BLOOM_BENCH_BASELINE") is { } program
         ? OneKeyLoad.WithLibrariesIn(Path.GetDirectoryName(Path.GetFullPath(program))!)
@@ -56,10 +57,10 @@ internal sealed class WalletBenchmark(Deployment network, NodeApi api, BloomWall
 
         if (RowFilter.HasPart("large")) await MeasureLargeOrders();
 
-        static Load[] Select(Load[] loads) => Array.FindAll(Sizes.Cases(loads), load => RowFilter.HasPart(load.Title));
+        static Load[] Select(Load[] loads) => Array.FindAll(loads, load => RowFilter.HasPart(load.Title));
     }
 
-    private static double Median(IEnumerable<double> turns) => turns.Order().ElementAt(Sizes.Runs(3) / 2);
+    private static double Median(IEnumerable<double> turns) => turns.Order().ElementAt(Turns / 2);
 
     /// <summary>The baseline of joining is an order with a fixed fee, for which the wallet joins 999 coins at a time.</summary>
     private static async Task MeasureLargeOrders()
@@ -105,17 +106,14 @@ internal sealed class WalletBenchmark(Deployment network, NodeApi api, BloomWall
     private async Task Compare(Load[] loads, string baseline, Func<Load, Task<double>> measureBaseline)
     {
         if (loads.Length == 0) return;
-        if (!Sizes.IsSmoke)
-        {
-            await Measure(loads[^1], coins: 1, Start, End);   // compiles the node and the wallets
-            await measureBaseline(loads[0]);
-        }
+        await Measure(loads[^1], coins: 1, Start, End);   // compiles the node and the wallets
+        await measureBaseline(loads[0]);
 
         Console.WriteLine($"| load | orders a second | {baseline} | ratio | its range | coins after the load |\n|---|---|---|---|---|---|");
         foreach (var load in loads)
         {
             var (turns, coins) = (new List<(double Rate, double Baseline)>(), "");
-            for (var left = Sizes.Runs(3); left > 0; left--)
+            for (var left = Turns; left > 0; left--)
             {
                 var other = await measureBaseline(load);
                 turns.Add((await Measure(load, coins: 1, Start, End, left > 1 ? null : text => coins = text), other));
@@ -144,7 +142,7 @@ internal sealed class WalletBenchmark(Deployment network, NodeApi api, BloomWall
     /// <summary>Returns the final payments a second of many owners. They have one input, and are signed before the clock runs.</summary>
     private async Task<double> MeasureBatches(Load load)
     {
-        var batches = new PaymentLoad(network, [.. network.Payers.Pay(Batched)], together: Sizes.Limit(500, 50))
+        var batches = new PaymentLoad(network, [.. network.Payers.Pay(Batched)], together: 500)
         {
             LookEvery = TimeSpan.FromMilliseconds(20),
         };

@@ -18,7 +18,7 @@ internal sealed class MergeComparison(ChildProcess python)
     private const double SecondsOfTurn = 0.1;
 
     /// <summary>The first turns do not count, because .NET compiles hot methods again.</summary>
-    private static readonly int WarmUpTurns = Sizes.Runs(10), Turns = Sizes.Runs(41);
+    private const int WarmUpTurns = 10, Turns = 41;
 
     private static readonly KernelPath[] ByWidth = [KernelPath.Scalar, KernelPath.Vector128, KernelPath.Vector256, KernelPath.Vector512];
 

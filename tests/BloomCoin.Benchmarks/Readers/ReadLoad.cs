@@ -30,7 +30,7 @@ internal sealed class ReadLoad(NodeUnderTest node, ReadChain chain, ReadKind kin
     private const string Token = "the token of the indexers";
 
     /// <summary>The bytes after which a client leaves a stream, which has no end. They are a part of the shop's replay.</summary>
-    private static readonly int ReplayBytes = Sizes.Limit(1_000_000, 1000);
+    private const int ReplayBytes = 1_000_000;
 
     private readonly Lock _lock = new();
     private long _start = Stopwatch.GetTimestamp();

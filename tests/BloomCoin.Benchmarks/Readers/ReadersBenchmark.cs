@@ -15,14 +15,14 @@ namespace BloomCoin.Benchmarks.Readers;
 /// </remarks>
 internal sealed class ReadersBenchmark(string name, Deployment network, NodeUnderTest follower, ReadChain chain)
 {
-    private static readonly TimeSpan Duration = Sizes.Seconds(PaymentLoad.SecondsOr(10)), Settling = Sizes.Seconds(2);
+    private static readonly TimeSpan Duration = TimeSpan.FromSeconds(PaymentLoad.SecondsOr(10)), Settling = TimeSpan.FromSeconds(2);
 
     public static async Task Run()
     {
         var alone = new NetworkPlan(Sealers: 1, MinBlockTimeMs: 100);
         await Measure("sqlite", settings => Deployment.OnSqlite(alone, settings));
         await Measure("cluster", settings => Deployment.OnPostgreSql(alone, settings));
-        await Measure("four", settings => Deployment.OnSqlite(new(Sizes.Nodes(4, needed: 2), MinBlockTimeMs: 200), settings));
+        await Measure("four", settings => Deployment.OnSqlite(new(4, MinBlockTimeMs: 200), settings));
     }
 
     private static async Task Measure(string name, Func<string[], Task<Deployment>> start)
@@ -42,10 +42,10 @@ internal sealed class ReadersBenchmark(string name, Deployment network, NodeUnde
         using var shop = PrivateKey.Generate();
         await network.DivideCoins(30_000);
         var full = new List<int>();
-        for (var count = 0; count < Sizes.Limit(20, 2); count++)
+        for (var count = 0; count < 20; count++)
         {
             Transaction[] payments =
-                [.. Enumerable.Range(0, Sizes.Payments(1000)).Select(i => network.Payers.Pay(i % 2 == 0 ? shop.Address : null))];
+                [.. Enumerable.Range(0, 1000).Select(i => network.Payers.Pay(i % 2 == 0 ? shop.Address : null))];
             await new PaymentLoad(network, payments, payments.Length).Run(connections: 1);
             var block = await network.ReadBlock(network.Entries[0], await network.ReadFinalHeight(network.Entries[0]));
             if (block.Transactions > payments.Length) full.Add(block.Height);
@@ -61,12 +61,12 @@ internal sealed class ReadersBenchmark(string name, Deployment network, NodeUnde
         Console.WriteLine("|---|---|---|---|---|---|---|---|---|---|---|---|---|---|");
         foreach (var node in new[] { follower, network.Entries[0] })
             await Load(node, ReadKind.Blocks, 2, ReadManner.WithToken);   // the warm-up
-        foreach (var clients in Sizes.Series(2, 8, 64, 256, 1000)) await MeasureRow(ReadKind.Blocks, clients);
-        await MeasureRow(ReadKind.Blocks, Sizes.Limit(1000, 2), ReadManner.WithoutToken);
-        await MeasureRow(ReadKind.Blocks, Sizes.Limit(1000, 2), ReadManner.Patient);
+        foreach (var clients in (int[])[2, 8, 64, 256, 1000]) await MeasureRow(ReadKind.Blocks, clients);
+        await MeasureRow(ReadKind.Blocks, 1000, ReadManner.WithoutToken);
+        await MeasureRow(ReadKind.Blocks, 1000, ReadManner.Patient);
         foreach (var kind in Enum.GetValues<ReadKind>().Skip(1))
         {
-            foreach (var clients in Sizes.Series(2, 1000)) await MeasureRow(kind, clients);
+            foreach (var clients in (int[])[2, 1000]) await MeasureRow(kind, clients);
         }
     }
 
@@ -112,12 +112,12 @@ internal sealed class ReadersBenchmark(string name, Deployment network, NodeUnde
         foreach (var kind in (ReadKind[])[ReadKind.Blocks, ReadKind.History, ReadKind.Unspent])
         {
             var runs = new List<(double Before, double Now)>();
-            for (var run = 0; run <= Sizes.Runs(3); run++) runs.Add((await Rate(baseline, kind), await Rate(follower, kind)));
+            for (var run = 0; run <= 3; run++) runs.Add((await Rate(baseline, kind), await Rate(follower, kind)));
             var (before, now) = (Median(runs.Skip(1).Select(run => run.Before)), Median(runs.Skip(1).Select(run => run.Now)));
             Console.WriteLine($"| {kind} | {before:0} | {now:0} | {now / before:0.00} |");
         }
 
-        static double Median(IEnumerable<double> rates) => rates.Order().ElementAt(Sizes.Runs(3) / 2);
+        static double Median(IEnumerable<double> rates) => rates.Order().ElementAt(1);
     }
 
     private async Task<double> Rate(NodeUnderTest read, ReadKind kind)

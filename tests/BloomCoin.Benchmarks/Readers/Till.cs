@@ -36,7 +36,7 @@ internal sealed class Till(Deployment network, ReadChain chain)
         using var payee = PrivateKey.Generate();
         using var events = new StreamReader(await network.Http.GetStreamAsync(Node.Api($"addresses/{payee.Address}/payments"), default));
         var (following, requests) = (Follow(events, end), new List<Task>());
-        using var timer = new PeriodicTimer(Sizes.Seconds(1) / PerSecond, TimeProvider.System);
+        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1) / PerSecond, TimeProvider.System);
         for (var tick = 0; tick == 0 || (await timer.WaitForNextTickAsync(CancellationToken.None) && !end.IsCancellationRequested); tick++)
         {
             requests.Add(Pay(network.Payers.Pay(payee.Address), readsAfterwards: tick % PerSecond == 0));

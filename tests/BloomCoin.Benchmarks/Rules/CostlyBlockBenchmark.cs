@@ -16,7 +16,7 @@ internal static class CostlyBlockBenchmark
     /// <summary>The number of keys. Inputs of one transaction with the same owner share a signature, so each input gets its own owner.</summary>
     private const int Owners = 998;
 
-    private static readonly int Coinbases = Sizes.Limit(340, 1);
+    private const int Coinbases = 340;
 
     private static readonly PrivateKey[] Keys = [.. Enumerable.Range(0, Owners).Select(number => PrivateKey.FromSeed(SHA256.HashData(BitConverter.GetBytes(number))))];
 
@@ -24,7 +24,7 @@ internal static class CostlyBlockBenchmark
     {
         Console.WriteLine("| block | MiB | signatures | signed MiB | outputs | validated and stored, s | s of a core | database, MB | slowest honest block meanwhile, ms |");
         Console.WriteLine("|---|---|---|---|---|---|---|---|---|");
-        foreach (var (name, count, inputs) in Sizes.Cases(("most signatures", 124, 4), ("most signed bytes", 1, 950)))
+        foreach (var (name, count, inputs) in new[] { ("most signatures", 124, 4), ("most signed bytes", 1, 950) })
             await Measure(name, count, splits => Gather(splits, inputs, Constants.MaxBlockLength));
         await Measure("most outputs", 0, coinbases => [.. coinbases.Take(335).Select((coinbase, number) => Split(coinbase, MostOutputs, number))]);
     }

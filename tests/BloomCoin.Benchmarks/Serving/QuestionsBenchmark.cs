@@ -24,9 +24,9 @@ internal static class QuestionsBenchmark
 
     private const string Token = "the token of the benchmark";
 
-    private static readonly int Coins = Sizes.Coins(100_000), FullBlock = Sizes.Payments(10_000), Asked = Sizes.Runs(15);
+    private const int Coins = 100_000, FullBlock = 10_000, Asked = 15;
 
-    private static readonly int Count = Sizes.Payments(Number("BLOOM_BENCH_PAYMENTS") ?? 1_000_000);
+    private static readonly int Count = Number("BLOOM_BENCH_PAYMENTS") ?? 1_000_000;
 
     private static readonly int PerBlock = Math.Clamp((Count / Number("BLOOM_BENCH_BLOCKS")) ?? FullBlock, 1, FullBlock);
 

@@ -29,8 +29,8 @@ internal static class AgedBenchmark
     {
         var only = Environment.GetEnvironmentVariable("BLOOM_BENCH_STORE");
         await LateBenchmark.Run(only);
-        if (!Sizes.IsSmoke && only is null or "SQLite" && LateBenchmark.Includes("memory")) await MemoryBenchmark.Run(Count);
-        if (Sizes.IsSmoke || !LateBenchmark.Includes("payments")) return;
+        if (only is null or "SQLite" && RowFilter.HasPart("memory")) await MemoryBenchmark.Run(Count);
+        if (!RowFilter.HasPart("payments")) return;
         if (only is null or "SQLite") Print("SQLite", await OnSqlite(isBaseline: true), await OnSqlite(isBaseline: false));
         if (only is null or "PostgreSQL") Print("PostgreSQL", await OnPostgreSql(isBaseline: true), await OnPostgreSql(isBaseline: false));
     }
