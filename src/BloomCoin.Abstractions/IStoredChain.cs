@@ -8,6 +8,9 @@ namespace BloomCoin.Abstractions;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IStoredChain
 {
+    /// <summary>Returns the balance of an address at the tip.</summary>
+    Task<Balance> ReadBalance(Hash256 address, CancellationToken cancellation);
+
     /// <summary>Returns consecutive blocks from a height on; none beyond the tip.</summary>
     /// <param name="start">The height of the first block.</param>
     /// <param name="count">The most blocks.</param>

@@ -1,6 +1,5 @@
 using System.Net;
 using BloomCoin.Abstractions;
-using BloomCoin.Chain;
 
 namespace BloomCoin.Web;
 
@@ -26,9 +25,6 @@ public sealed record WebSettings(bool IsLoopback, string? Token, IReadOnlyList<I
 
     /// <summary>Returns the end of the chain if this process has it; otherwise null, and the API asks the cluster.</summary>
     public Func<ChainEnd?>? ReadLocalEnd { get; init; }
-
-    /// <summary>Reads a balance from this silo's store; null to call the Ledger worker instead.</summary>
-    public Func<Hash256, CancellationToken, Task<Balance>>? ReadLocalBalance { get; init; }
 
     /// <summary>Returns the height up to which a restored chain is checked; null if nothing is left to check.</summary>
     public Func<int?>? ReadCheckedHeight { get; init; }

@@ -58,7 +58,7 @@ internal sealed class NodeServer : IDisposable
         // The clock stands still, so that no service queries the node by itself: only the requests of a test do.
         builder.Services.AddSingleton<TimeProvider>(new FakeTimeProvider(TimeProvider.System.GetUtcNow()));
         builder.Services.AddSingleton(network ?? ChainParameters.Devnet).AddSingleton(node);
-        builder.Services.AddSingleton(node as IStoredChain ?? new NoStore());
+        builder.Services.AddSingleton(node as IStoredChain ?? new OnlyBalances(node));
         if (node is ISealerClient sealer) builder.Services.AddSingleton(sealer);
         var web = new WebSettings(
             IsLoopback: true, token, [.. (trustedProxies ?? []).Select(proxy => IPNetwork.Parse(proxy))], hasDashboard, requestsPerSecond);
@@ -84,8 +84,10 @@ internal sealed class NodeServer : IDisposable
 
     public void Dispose() => ((IDisposable)_application).Dispose();
 
-    private sealed class NoStore : IStoredChain
+    private sealed class OnlyBalances(IBloomClient node) : IStoredChain
     {
+        public Task<Balance> ReadBalance(Hash256 address, CancellationToken cancellation) => node.Ledger.GetBalance(address, cancellation);
+
         public Task<IReadOnlyList<Block>> ReadBlocks(int start, int count, int maxBytes, CancellationToken cancellation) =>
             throw new NotSupportedException();
 

@@ -5,7 +5,7 @@ using BloomCoin.Ledger.Storage;
 
 namespace BloomCoin.Grains.Workers;
 
-/// <summary>Reads balances for the Ledger worker, and for the silo's HTTP API, which thereby saves the call of that worker.</summary>
+/// <summary>Reads balances for the Ledger worker, and for <see cref="StoredChain"/>, which saves the call of that worker.</summary>
 internal sealed class LocalBalances(ICoinStore coins, ChainParameters parameters, StoreFailures failures)
 {
     /// <exception cref="StoreUnavailableException">The database has failed, or is busy.</exception>

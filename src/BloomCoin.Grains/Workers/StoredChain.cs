@@ -6,8 +6,11 @@ using BloomCoin.Ledger.Storage;
 namespace BloomCoin.Grains.Workers;
 
 /// <inheritdoc cref="IStoredChain"/>
-internal sealed class StoredChain(IChainStore chain, ICoinStore coins, ChainParameters parameters, StoreFailures failures) : IStoredChain
+internal sealed class StoredChain(
+    IChainStore chain, ICoinStore coins, LocalBalances balances, ChainParameters parameters, StoreFailures failures) : IStoredChain
 {
+    public Task<Balance> ReadBalance(Hash256 address, CancellationToken cancellation) => balances.Read(address, cancellation);
+
     public Task<IReadOnlyList<Block>> ReadBlocks(int start, int count, int maxBytes, CancellationToken cancellation) =>
         Ask<IReadOnlyList<Block>>(nameof(ReadBlocks), async () =>
         {

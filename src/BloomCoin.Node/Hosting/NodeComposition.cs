@@ -137,7 +137,6 @@ internal sealed class NodeComposition(
             {
                 ReadLocalEnd = () => local.End,
                 ListLostSilos = silo.GetRequiredService<LostSilos>().List,
-                ReadLocalBalance = silo.GetBalanceReader(),
                 CopyDatabase = storage.DataDirectory is { } path ? () => SqliteBackup.Copy(path, damage => calls.Damage = damage) : null,
             };
         }));

@@ -42,11 +42,11 @@ internal static class AddressRoutes
     }
 
     private static async Task<Results<Ok<BalanceFacts>, ProblemHttpResult>> GetBalance(
-        IBloomClient node, [FromServices] WebSettings settings,
+        [FromServices] IStoredChain chain,
         [Description("An Ed25519 public key, 64 hexadecimal digits.")] string address, CancellationToken cancellation)
     {
         if (!AddressText.TryParse(address, out var owner, out var fault)) return Problem.Malformed($"{address} {fault}");
-        var balance = await (settings.ReadLocalBalance ?? node.Ledger.GetBalance)(owner, cancellation);
+        var balance = await chain.ReadBalance(owner, cancellation);
         return TypedResults.Ok(BalanceFacts.Of(owner.ToString(), balance, unspent: null));
     }
 
