@@ -4,8 +4,8 @@ using BloomCoin.Peering.Protocol;
 namespace BloomCoin.Peering;
 
 /// <summary>
-/// The bounds of what the peers of a gateway share (docs/internals/architecture.md). Bytes derive from the longest block, and numbers of
-/// transactions from the longest inventory. A test adds up the memory that docs/limits.md and comments ascribe to a gateway.
+/// The bounds of what the peers of a gateway share (docs/internals/bounds.md). Bytes derive from the longest block, and numbers of
+/// transactions from the longest inventory. GatewayMemoryTests adds up the memory of a gateway.
 /// </summary>
 public static class Bounds
 {

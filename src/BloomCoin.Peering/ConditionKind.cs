@@ -251,7 +251,7 @@ public enum ConditionKind
 
     /// <summary>
     /// A key of the network keeps announcing payments that it does not deliver. The key uses up only
-    /// <see href="docs/limits.md#what-peers-share">its own share</see>, but it can delay a payment by a few seconds.
+    /// <see href="docs/spec/members.md#33-one-key-one-share">its own share</see>, but it can delay a payment by a few seconds.
     /// </summary>
     /// <remarks>
     /// Ask the key's operator to run <c>bloom status</c>. If the node is not merely overloaded,

@@ -15,6 +15,12 @@ internal static class Repository
     /// <summary>All source files under src, except generated ones.</summary>
     public static IReadOnlyList<FileInfo> Sources { get; } = [.. Projects.Values.SelectMany(project => project.Sources())];
 
+    /// <summary>The paths of the manual's pages, of the guides, and of the READMEs.</summary>
+    public static IEnumerable<string> Pages => ((string[])["docs", "deploy"])
+        .SelectMany(folder => new DirectoryInfo(Path.Combine(Root.FullName, folder)).EnumerateFiles("*.md", SearchOption.AllDirectories))
+        .Select(PathOf).Concat(["README.md", "src/README.md", "tests/README.md"])
+        .Concat(Projects.Keys.Select(name => $"src/{name}/README.md").Where(page => File.Exists(Path.Combine(Root.FullName, page))));
+
     /// <summary>Returns the path of a file from the root, with slashes.</summary>
     public static string PathOf(FileInfo file) => Path.GetRelativePath(Root.FullName, file.FullName).Replace('\\', '/');
 

@@ -11,7 +11,7 @@ public sealed partial class ReferencePagesTests
 {
     [Theory]
     [InlineData("bloom.md"), InlineData("conditions.md"), InlineData("configuration.md")]
-    [InlineData("http.md"), InlineData("limits.md"), InlineData("telemetry.md")]
+    [InlineData("http.md"), InlineData("limits.md"), InlineData("telemetry.md"), InlineData("internals/bounds.md")]
     public async Task A_reference_page_says_what_the_code_says(string page)
     {
         var path = Path.Combine(Repository.Root.FullName, "docs", page);
