@@ -98,7 +98,7 @@ def settle(id, digest, payee, units):   # returns the final claim of the id, who
         if not answer["may_pay"]: stop("the token has no right to pay")
         if answer.get("pending_signers"): continue
         signers = answer.get("signers") or {"threshold": 1, "keys": [me]}
-        forgets = answer.get("must_wait") or answer.get("must_spend")   # a node of version 0.15 or earlier can send the second one instead
+        forgets = answer.get("must_wait") or answer.get("must_spend")   # each of them says that the network accepts an id twice
         fault = ("this network does not remember ids: its sealers run bloom network propose --signers, "
                  "or bloom network change FILE --signers if it has no votes" if forgets
                  else f"this key does not sign for {me}: use one that bloom balance lists as a signer" if public not in signers["keys"]

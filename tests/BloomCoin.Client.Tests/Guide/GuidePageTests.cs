@@ -2,23 +2,16 @@ using System.Text.RegularExpressions;
 
 namespace BloomCoin.Client.Tests.Guide;
 
-/// <summary>Checks that the examples of the manual and the packages are compiled. ClientPageTests runs those of docs/client.md.</summary>
+/// <summary>Checks the samples of the manual beyond SampleTests, which compiles them. ClientPageTests runs those of docs/client.md.</summary>
 public sealed partial class GuidePageTests
 {
-    private static readonly IReadOnlyList<string[]> Sources =
-    [
-        .. Directory.GetFiles(Path.Combine(Repository.Root, "tests/BloomCoin.Client.Tests/Guide"), "*.cs")
-            .Concat(Directory.GetFiles(Path.Combine(Repository.Root, "src/BloomCoin.Client.Sample"), "*.cs"))
-            .Append(Path.Combine(Repository.Root, "tests/BloomCoin.Node.Tests/Temporary/FixtureExample.cs"))
-            .Select(file => Lines(File.ReadAllText(file))),
-    ];
-
-    [Theory, InlineData("docs/testing.md", 1), InlineData("src/BloomCoin.Client/README.md", 1)]
-    public void Every_example_is_compiled(string page, int atLeast)
+    [Fact]
+    public void The_fixture_for_tests_is_the_one_that_the_checks_run()
     {
-        var examples = Example().Matches(File.ReadAllText(Path.Combine(Repository.Root, page))).Select(match => match.Groups["code"].Value).ToList();
-        Assert.True(examples.Count >= atLeast, $"the page has only {examples.Count} examples");
-        Assert.All(examples, example => Assert.True(Sources.Any(source => Holds(source, Lines(example))), $"not in any source file:{Environment.NewLine}{example}"));
+        var example = Example().Match(File.ReadAllText(Path.Combine(Repository.Root, "docs/testing.md"))).Groups["code"].Value;
+        var source = File.ReadAllText(Path.Combine(Repository.Root, "tests/BloomCoin.Node.Tests/Temporary/FixtureExample.cs"));
+        Assert.NotEmpty(example);
+        Assert.True(Holds(Lines(source), Lines(example)), "FixtureExample.cs differs from docs/testing.md");
     }
 
     [Fact]

@@ -34,7 +34,13 @@ public sealed class PackageTests : IDisposable
         await using var node = ChildProcess.StartCommand("bloomcoin", [PathOf("tools", "bloomcoin"), .. ports.Arguments], empty);
         await node.Line("is ready on devnet");
         await using var app = ChildProcess.StartCommand(
-            "app", [PathOf("app", "bin/Release/net10.0/app"), $"--Bloom:Client:Gateways:0={ports.ClientAddress}", "--Bloom:Client:ConnectTimeout=00:02:00"], empty);
+            "app",
+            [
+                PathOf("app", "bin/Release/net10.0/app"), "--address", new string('7', 64),
+                $"--Bloom:Client:Gateways:0={ports.ClientAddress}", "--Bloom:Client:ConnectTimeout=00:02:00",
+            ],
+            empty);
+        await app.Line("balance 0.00000000 at block");
         await app.Line(line => line.StartsWith("block ", StringComparison.Ordinal), "block");
         Assert.StartsWith("address  ", await DotNet.RunProgram(PathOf("tools", "bloom"), empty, "keygen", "my.key"), StringComparison.Ordinal);
         Assert.Contains("devnet", await DotNet.RunProgram(PathOf("tools", "bloom"), empty, "tip", "--json", "--node", ports.HttpEndpoint), StringComparison.Ordinal);

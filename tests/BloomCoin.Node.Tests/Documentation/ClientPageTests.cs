@@ -19,7 +19,7 @@ public sealed class ClientPageTests : IDisposable
         string[] samples = [.. page.Split("```csharp\n").Skip(1).Select(rest => rest.Split("```")[0])];
         Assert.Equal(expected.Length, samples.Length);
         var start = samples[0][..samples[0].IndexOf("\nvar tip", StringComparison.Ordinal)];   // the later samples go on from here
-        await Build([samples[0], .. samples.Skip(1).Select(rest => start + rest)]);
+        await Build([samples[0], .. samples.Skip(1).Select(rest => Join(start, rest))]);
 
         using var store = NodeStore.Sqlite();
         await using var node = await HostedNode.Start(new NodeSettings(store, Network: "devnet", RoundsPerSecond: 300)
@@ -38,6 +38,14 @@ public sealed class ClientPageTests : IDisposable
             var (code, lines) = await sample.ExitAndLines();
             Assert.True(code == 0 && lines.Contains(text, StringComparison.Ordinal), lines);
         }
+    }
+
+    /// <summary>Puts a sample after the start of the first one, and the <c>using</c> lines of both at the top.</summary>
+    private static string Join(string start, string sample)
+    {
+        var lines = $"{start}\n{sample}".Split('\n')
+            .ToLookup(line => line.StartsWith("using ", StringComparison.Ordinal) && !line.Contains('=', StringComparison.Ordinal));
+        return string.Join('\n', lines[true].Distinct().Concat(lines[false]));
     }
 
     /// <summary>Builds the samples with the libraries of the sample project, which are those that BloomCoin.Client brings.</summary>
