@@ -12,8 +12,7 @@ internal sealed partial class FakeNode : IStoredChain
     /// <summary>Runs before the blocks from a height on are read.</summary>
     public Action<int>? BeforeBlocks { get; set; }
 
-    Task<Balance> IStoredChain.ReadBalance(Hash256 address, CancellationToken cancellation) =>
-        ((IBloomClient)this).Ledger.GetBalance(address, cancellation);
+    Task<Balance> IStoredChain.ReadBalance(Hash256 address, CancellationToken cancellation) => GetBalance(address, cancellation);
 
     Task<IReadOnlyList<Block>> IStoredChain.ReadBlocks(int start, int count, int maxBytes, CancellationToken cancellation) =>
         Answer<IReadOnlyList<Block>>(() =>
