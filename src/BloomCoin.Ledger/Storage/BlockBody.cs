@@ -18,6 +18,24 @@ internal static class BlockBody
         return offset;
     }
 
+    /// <summary>Returns <see cref="OffsetOf"/> for each position, and for the one after the last.</summary>
+    public static int[] ListOffsets(ReadOnlySpan<byte> body)
+    {
+        var offsets = new int[CountOf(body) + 1];
+        offsets[0] = OffsetOf(body, 0);
+        for (var i = 1; i < offsets.Length; i++) offsets[i] = offsets[i - 1] + sizeof(uint) + ReadInt32LittleEndian(body[offsets[i - 1]..]);
+        return offsets;
+    }
+
+    /// <summary>Returns the bytes if they are those of a transaction with this txid; otherwise null.</summary>
+    /// <remarks>While the history is incomplete, it may lack a position or have that of another branch.</remarks>
+    public static byte[]? Check(byte[]? bytes, Hash256 txid) =>
+        bytes is not null && Transaction.TryParse(bytes, out var found, out _) && found.Id == txid ? bytes : null;
+
+    /// <summary>Parses a whole block for a transaction whose position is unknown. Returns null if the block lacks it.</summary>
+    public static byte[]? Search(byte[] block, Hash256 txid) =>
+        StoredRows.BlockOf(block).Transactions.FirstOrDefault(one => one.Id == txid)?.Bytes.ToArray();
+
     /// <summary>Returns a copy of the transaction at a position; null if the block has fewer.</summary>
     public static byte[]? ReadTransaction(ReadOnlySpan<byte> body, int position)
     {

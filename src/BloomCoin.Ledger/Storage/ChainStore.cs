@@ -172,17 +172,8 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore, IDatabaseS
 
     public abstract Task<IReadOnlyList<StoredCoin?>> ReadCoins(IReadOnlyList<OutPoint> outputs, CancellationToken cancellation = default);
 
-    public async Task<StoredTransaction?> FindTransaction(Hash256 txid, CancellationToken cancellation = default) =>
-        (await ReadRows(new(Ledger.SelectHolder, ("@txid", txid.ToArray())), (db, row) =>
-        {
-            var (header, body) = (BytesOf(row, 0), BytesOf(row, 1));
-            var bytes = row.IsDBNull(3) ? null : ReadTransaction(db, body, row.GetInt32(3));
-
-            // While the history is incomplete, it may lack the position or have that of another branch.
-            if (bytes is null || !Transaction.TryParse(bytes, out var found, out _) || found.Id != txid)
-                bytes = BlockOf(ReadBlock(db, header, body)).Transactions.FirstOrDefault(one => one.Id == txid)?.Bytes.ToArray();
-            return new StoredTransaction(bytes, row.GetInt32(2), header);
-        }, cancellation)) is [var transaction, ..] ? transaction : null;
+    public abstract Task<IReadOnlyList<StoredTransaction?>> FindTransactions(
+        IReadOnlyList<Hash256> txids, CancellationToken cancellation = default);
 
     public async Task<IReadOnlyList<Unspent>> ReadUnspent(
         Hash256 address, OutPoint? after, int count, CancellationToken cancellation = default)

@@ -22,8 +22,8 @@ public interface ICoinStore
     /// </summary>
     Task<StoredInputs> ReadInputs(IReadOnlyList<OutPoint> outputs, IReadOnlyList<UInt128> names, CancellationToken cancellation = default);
 
-    /// <summary>Finds a transaction of the best chain, without parsing the others in its block; null if there is none.</summary>
-    Task<StoredTransaction?> FindTransaction(Hash256 txid, CancellationToken cancellation = default);
+    /// <summary>Finds transactions of the best chain without parsing the others in their blocks; null for one that is not there.</summary>
+    Task<IReadOnlyList<StoredTransaction?>> FindTransactions(IReadOnlyList<Hash256> txids, CancellationToken cancellation = default);
 
     /// <summary>Returns for each claim the place of the first transaction of the best chain that has it; null if there is none.</summary>
     Task<IReadOnlyList<TransactionPlace?>> ReadClaims(IReadOnlyList<PayerClaim> claims, CancellationToken cancellation = default);
@@ -111,3 +111,12 @@ public sealed record StoredClaim(Mark Mark, Hash256 Txid, int Height, Hash256 Bl
 /// </param>
 /// <param name="Outputs">The number of unspent outputs.</param>
 public sealed record AddressBalance(ChainTip? Tip, UInt128 Total, ulong Immature, long Outputs);
+
+/// <summary>Single questions to an <see cref="ICoinStore"/>.</summary>
+public static class CoinQuestions
+{
+    /// <summary>Finds a transaction of the best chain; null if there is none.</summary>
+    public static async Task<StoredTransaction?> FindTransaction(
+        this ICoinStore coins, Hash256 txid, CancellationToken cancellation = default) =>
+        (await coins.FindTransactions([txid], cancellation))[0];
+}

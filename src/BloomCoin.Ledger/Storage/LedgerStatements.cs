@@ -2,8 +2,7 @@ namespace BloomCoin.Ledger.Storage;
 
 /// <summary>The questions that depend on how a database stores outputs and history.</summary>
 /// <param name="isOwned">The condition for the rows of @address in coin and history.</param>
-/// <param name="preface">What precedes a question that must read an index in its order.</param>
-internal sealed class LedgerStatements(string isOwned = "address = @address", string preface = "")
+internal sealed class LedgerStatements(string isOwned = "address = @address")
 {
     /// <summary>
     /// Number and sum of an address's unspent outputs, and the sum of those that coinbases above @mature created. Reads all of them. Sums
@@ -15,11 +14,6 @@ internal sealed class LedgerStatements(string isOwned = "address = @address", st
         FROM coin WHERE {isOwned} AND spent_height IS NULL
         """;
 
-    /// <summary>The header, body and height of the block with a transaction, and its position there if the history has it.</summary>
-    public required string SelectHolder { get; init => field = WithPreface(value); }
-
     /// <summary>Removes the blocks above a height from the history.</summary>
     public string CutHistory { get; init; } = "DELETE FROM history WHERE height > @height";
-
-    private string WithPreface(string question) => preface + question;
 }

@@ -53,9 +53,6 @@ internal static class PostgreSqlLayout
         WHERE {OwnedByNumber} AND spent_height IS NULL AND data IS NULL AND amount > 0
         """;
 
-    private const string WithBlock =
-        "JOIN best_chain p ON p.height = m.height JOIN header h ON h.id = p.header_id JOIN body b ON b.header_id = h.id";
-
     /// <summary>Who is on the other side of a transaction of an address: the payees if the address pays, otherwise the payers.</summary>
     private const string OtherSide = """
         SELECT o.address FROM history o
@@ -207,14 +204,5 @@ internal static class PostgreSqlLayout
         """;
 
     /// <summary>The statements that both kinds of store have.</summary>
-    public static LedgerStatements Ledger { get; } = new(OwnedByNumber, UseIndexes + ";\n")
-    {
-        SelectHolder = $"""
-            SELECT h.bytes, b.bytes, m.height, (
-                SELECT position FROM entry y WHERE y.height = m.height AND y.maker_id = m.id AND y.owner_id = (
-                    SELECT owner_id FROM output WHERE id >= m.id << 20 AND id < (m.id + 1) << 20 AND (data IS NULL OR m.is_coinbase)
-                    ORDER BY id LIMIT 1) LIMIT 1)
-            FROM maker m {WithBlock} WHERE m.txid = @txid
-            """,
-    };
+    public static LedgerStatements Ledger { get; } = new(OwnedByNumber);
 }

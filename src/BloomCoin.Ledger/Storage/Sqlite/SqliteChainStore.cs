@@ -53,15 +53,6 @@ internal sealed partial class SqliteChainStore(
     private const string SelectBestAbove = "SELECT header_id FROM best_chain WHERE height > @height";
     private const string InsertBest = "INSERT INTO best_chain (height, header_id) VALUES (@height, @id)";
 
-    private const string SelectHolder = $"""
-        SELECT h.bytes, b.bytes, c.height, (
-            SELECT position FROM entry y WHERE y.height = c.height AND y.output_id = c.id
-                AND y.owner_id = (SELECT owner_id FROM output WHERE id >= c.id AND (data IS NULL OR is_coinbase) ORDER BY id LIMIT 1))
-        FROM output c CROSS JOIN best_chain p ON p.height = c.height
-        CROSS JOIN header h ON h.id = p.header_id CROSS JOIN body b ON b.header_id = h.id
-        WHERE c.id = ({SqliteLedger.SelectFirst})
-        """;
-
     private const string CutHistory = "DELETE FROM entry WHERE height > @height";
 
     private const string InsertTransaction = """
@@ -70,7 +61,7 @@ internal sealed partial class SqliteChainStore(
 
     private const string DeleteTransaction = "DELETE FROM mempool WHERE txid = @txid";
 
-    internal static readonly LedgerStatements Statements = new() { SelectHolder = SelectHolder, CutHistory = CutHistory };
+    internal static readonly LedgerStatements Statements = new() { CutHistory = CutHistory };
 
     private readonly SqliteWriter _writer = new(source, db => db.Execute($"PRAGMA cache_size = -{SqliteWriterCache.LeastKiB}"));
 

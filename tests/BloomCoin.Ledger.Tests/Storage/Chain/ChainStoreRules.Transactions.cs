@@ -42,6 +42,19 @@ public abstract partial class ChainStoreRules
             Assert.Equal(transaction.Bytes.ToArray(), (await Coins.FindTransaction(transaction.Id))!.Bytes);
     }
 
+    [Fact]
+    public async Task Many_transactions_of_large_and_small_blocks_are_found_at_once_and_again()
+    {
+        var chain = TestChain.WithLargeBlock();
+        await Fill(chain);
+        var transactions = chain.SelectMany(block => block.Transactions).Reverse().ToList();
+        for (var run = 0; run < 2; run++)
+        {
+            var found = await Coins.FindTransactions([default, .. transactions.Select(transaction => transaction.Id)]);
+            Assert.Equal([null, .. transactions.Select(transaction => transaction.Bytes.ToArray())], found.Select(one => one?.Bytes));
+        }
+    }
+
     private async Task CheckStored(List<StoredBlock> best, List<StoredBlock> undone)
     {
         var bytes = await Store.ReadBlocks(TestChain.Hashes([.. best, .. undone]), long.MaxValue);

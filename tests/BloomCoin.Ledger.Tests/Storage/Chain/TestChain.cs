@@ -65,6 +65,16 @@ internal static class TestChain
                 [.. amounts.Select(amount => new TransactionOutput(amount, Owner(random)))], lockTime, version);
     }
 
+    /// <summary>Adds a block of 100 payments to <see cref="OfEveryShape"/>.</summary>
+    public static List<StoredBlock> WithLargeBlock()
+    {
+        var chain = OfEveryShape();
+        var many = chain[2].Transactions[1];
+        var payments = Enumerable.Range(10, 100).Select(index => Transaction.Create(
+            [new TransactionInput(new(many.Id, (uint)index), new byte[TransactionInput.SignatureLength])], [many.Outputs[index]]));
+        return [.. chain, Pay(chain[^1], many.Id, [.. payments])];
+    }
+
     /// <summary>Creates a block whose coinbase pays an address.</summary>
     public static StoredBlock Pay(StoredBlock parent, Hash256 address, params IReadOnlyList<Transaction> others)
     {

@@ -189,7 +189,8 @@ internal class MemoryStore(Database database) : IChainStore, ICoinStore, IVoteSt
 
     Task<int?> IVoteStore.FindGap(int start, int length, int end, CancellationToken cancellation) => throw Unused();
 
-    Task<StoredTransaction?> ICoinStore.FindTransaction(Hash256 txid, CancellationToken cancellation) => throw Unused();
+    Task<IReadOnlyList<StoredTransaction?>> ICoinStore.FindTransactions(IReadOnlyList<Hash256> txids, CancellationToken cancellation) =>
+        throw Unused();
 
     Task<IReadOnlyList<StoredClaim>> ICoinStore.FindClaimants(IReadOnlyList<PayerClaim> claims, CancellationToken cancellation) =>
         throw Unused();
