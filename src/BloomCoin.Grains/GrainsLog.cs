@@ -102,4 +102,10 @@ internal static partial class GrainsLog
 
     [LoggerMessage(2120, LogLevel.Debug, "The chain does not answer about amendments; this silo asks again")]
     public static partial void AmendmentsNotFollowed(this ILogger log, Exception exception);
+
+    [LoggerMessage(2121, LogLevel.Warning, "Final blocks cannot be read for waiting requests; this silo tries again: {Reason}")]
+    public static partial void FinalBlocksNotRead(this ILogger log, string reason);
+
+    [LoggerMessage(2122, LogLevel.Debug, "The event log does not answer; waiting requests learn of final blocks from the store")]
+    public static partial void EventsNotFollowed(this ILogger log, Exception exception);
 }

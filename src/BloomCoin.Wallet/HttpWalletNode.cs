@@ -88,10 +88,11 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
     public async Task<ulong?> FindFee(Transaction transaction, CancellationToken cancellation) =>
         (await FindTransaction($"{transaction.Id}", cancellation))?.Transaction.Fee;
 
-    public async Task<BlockPlaceFacts?> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation)
+    public async Task<FinalPlace?> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation)
     {
-        var found = await FindTransaction(FormattableString.Invariant($"{txid}?wait={Math.Ceiling(longest.TotalSeconds)}"), cancellation);
-        return found?.Block is { } block && block.IsFinal() ? block : null;
+        var query = FormattableString.Invariant($"{txid}?wait={Math.Ceiling(longest.TotalSeconds)}&receipt=true");
+        var found = await FindTransaction(query, cancellation);
+        return found?.Block is { } block && block.IsFinal() ? new(block, found.Receipt) : null;
     }
 
     public async Task<bool> IsFinal(int height, CancellationToken cancellation) =>

@@ -59,7 +59,7 @@ internal interface IWalletNode
     /// Returns a transaction's block as soon as it is final, or null after <paramref name="longest"/>.
     /// A node that cannot wait returns at once.
     /// </summary>
-    Task<BlockPlaceFacts?> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation);
+    Task<FinalPlace?> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation);
 
     /// <summary>Returns whether the best chain has a final block at a height above 0.</summary>
     Task<bool> IsFinal(int height, CancellationToken cancellation);
@@ -88,3 +88,8 @@ internal readonly record struct NodeAnswer<T>(T Value, string? WhyBehind = null)
 /// <summary>Where a transaction is that a node has.</summary>
 /// <param name="Block">Its block; null if it is pending.</param>
 internal sealed record KnownTransaction(BlockPlaceFacts? Block);
+
+/// <summary>The final block of a transaction.</summary>
+/// <param name="Block">The block.</param>
+/// <param name="Receipt">The transaction's receipt; null if it has not come with this answer.</param>
+internal sealed record FinalPlace(BlockPlaceFacts Block, Receipt? Receipt = null);

@@ -44,11 +44,17 @@ public static class Receipts
     /// <param name="headers">The header of that block, and those after it up to the block with the commits.</param>
     /// <param name="commits">The commits of a quorum.</param>
     public static Receipt Create(
-        Hash256 genesis, IReadOnlyList<Transaction> transactions, int index, IEnumerable<byte[]> headers, VoteSet commits) => new(
+        Hash256 genesis, IReadOnlyList<Transaction> transactions, int index, IEnumerable<byte[]> headers, VoteSet commits) => Create(
+        genesis, transactions[index].Bytes.Span, index, new MerkleTree(transactions.Select(one => one.Id)).PathOf(index), headers, commits);
+
+    /// <summary>Makes the receipt of a transaction whose path in the merkle tree is known.</summary>
+    internal static Receipt Create(
+        Hash256 genesis, ReadOnlySpan<byte> transaction, int index, IEnumerable<Hash256> path, IEnumerable<byte[]> headers,
+        VoteSet commits) => new(
         genesis.ToString(),
-        Convert.ToHexStringLower(transactions[index].Bytes.Span),
+        Convert.ToHexStringLower(transaction),
         index,
-        [.. new MerkleTree(transactions.Select(transaction => transaction.Id)).PathOf(index).Select(hash => hash.ToString())],
+        [.. path.Select(hash => hash.ToString())],
         [.. headers.Select(Convert.ToHexStringLower)],
         commits.Ballot.Height,
         [.. commits.Votes.Select(vote => new ReceiptVote(vote.Key.ToString(), Convert.ToHexStringLower(vote.Signature.Span)))]);

@@ -23,7 +23,7 @@ public sealed class OverloadWaitsTests
         AssertBelow(caller, "PaymentGate.LongestWait", "SubmitQueue.TurnTimeout");
         AssertBelow(caller, "ReadLimiter.LongestWait", "ClientQueries.LongestWait");
         AssertBelow(caller, "ReadLimiter.LongestWait", "ReaderQueue.LongestWait");
-        AssertBelow(caller, "FinalityWaits.MaxSeconds", "ReadLimiter.LongestWait");
+        AssertBelow(caller, "IFinalTransactions.MaxSeconds", "ReadLimiter.LongestWait");
     }
 
     private static void AssertBelow(double seconds, params string[] waits) =>

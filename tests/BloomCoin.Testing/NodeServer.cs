@@ -59,6 +59,7 @@ internal sealed class NodeServer : IDisposable
         builder.Services.AddSingleton<TimeProvider>(new FakeTimeProvider(TimeProvider.System.GetUtcNow()));
         builder.Services.AddSingleton(network ?? ChainParameters.Devnet).AddSingleton(node);
         builder.Services.AddSingleton(node as IStoredChain ?? new OnlyBalances(node));
+        builder.Services.AddSingleton<IFinalTransactions, NoWaits>();
         if (node is ISealerClient sealer) builder.Services.AddSingleton(sealer);
         var web = new WebSettings(
             IsLoopback: true, token, [.. (trustedProxies ?? []).Select(proxy => IPNetwork.Parse(proxy))], hasDashboard, requestsPerSecond);
@@ -96,6 +97,15 @@ internal sealed class NodeServer : IDisposable
 
         public Task<IReadOnlyDictionary<Hash256, SignerChange>> FindSigners(
             IEnumerable<Hash256> addresses, int height, CancellationToken cancellation) => throw new NotSupportedException();
+    }
+
+    private sealed class NoWaits : IFinalTransactions
+    {
+        public Task<FinalTransaction?> Wait(Hash256 txid, TimeSpan longest, ReceiptNeed receipt, CancellationToken cancellation) =>
+            throw new NotSupportedException();
+
+        public Task<FinalTransaction?> FindRecent(Hash256 txid, ReceiptNeed receipt, CancellationToken cancellation) =>
+            Task.FromResult<FinalTransaction?>(null);
     }
 
     private sealed class Lines : ILoggerProvider, ILogger

@@ -130,8 +130,8 @@ internal sealed class ModelNode(ModelChain chain) : NodeStub
         return Lookup(txid) is null ? null : new KnownTransaction(BlockOf(txid));
     });
 
-    public override async Task<BlockPlaceFacts?> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation) =>
-        Wait() ? (await Find(txid, cancellation))?.Block : null;
+    public override async Task<FinalPlace?> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation) =>
+        Wait() && (await Find(txid, cancellation))?.Block is { } block ? new(block) : null;
 
     public override Task<Transaction?> Read(Hash256 txid, CancellationToken cancellation) => Call(() => Lookup(txid));
 

@@ -45,8 +45,8 @@ internal abstract class NodeStub : IWalletNode
         Hash256 payer, Hash256 payee, int fromHeight, int toHeight, CancellationToken cancellation) =>
         throw new NotSupportedException();
 
-    public virtual Task<BlockPlaceFacts?> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation) =>
-        Task.FromResult<BlockPlaceFacts?>(null);
+    public virtual Task<FinalPlace?> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation) =>
+        Task.FromResult<FinalPlace?>(null);
 
     public Task<bool> IsFinal(int height, CancellationToken cancellation) => Task.FromResult(true);
 

@@ -28,7 +28,7 @@ public static class ReceiptReading
             return (null, $"transaction {txid} is in no block of the best chain");
         if (block.Height == 0) return (null, "the coins that exist from the start need no receipt: the definition has them");
         if (block.Confirmations is { IsFinal: false }) return (null, Invariant($"block {block.Height} is not final yet"));
-        if (await chain.FindReceiptVotes(block.Height, cancellation) is not (var commits, var amendments) votes)
+        if (await chain.FindReceiptVotes(block.Height, cancellation) is not { Commits: var commits } votes)
         {
             return (null, block.Confirmations?.Quorum is null
                 ? Invariant($"block {block.Height} is final without votes, and only votes make a receipt")
@@ -46,11 +46,23 @@ public static class ReceiptReading
 
         var transactions = block.Parse().Transactions;
         var index = transactions.TakeWhile(transaction => transaction.Id != txid).Count();
-        var receipt = Receipts.Create((await chain.GetIdentity(cancellation)).Genesis, transactions, index, headers, commits);
-        if ((withSource || votes.IsPublic) && transactions[index] is { CreatesCoins: false, Inputs: [var first, ..] }
-            && await chain.FindTransaction(first.Spends.TxId, cancellation) is { } source)
-            receipt = receipt with { Source = Convert.ToHexStringLower(source.Bytes) };
-        return (receipt.WithAmendments(amendments), null);
+        var source = (withSource || votes.IsPublic) && transactions[index] is { CreatesCoins: false, Inputs: [var first, ..] }
+            ? await chain.FindTransaction(first.Spends.TxId, cancellation)
+            : null;
+        var path = new MerkleTree(transactions.Select(transaction => transaction.Id)).PathOf(index);
+        var genesis = (await chain.GetIdentity(cancellation)).Genesis;
+        return (Assemble(transactions[index].Bytes.Span, new(genesis, index, [.. path], [.. headers], votes, source?.Bytes)), null);
+    }
+
+    /// <summary>Returns the receipt that has come with a transaction; null if none has.</summary>
+    internal static Receipt? ToReceipt(this FinalTransaction final) =>
+        final.Receipt is { } parts ? Assemble(final.Found.Bytes, parts) : null;
+
+    private static Receipt Assemble(ReadOnlySpan<byte> transaction, ReceiptParts parts)
+    {
+        var receipt = Receipts.Create(parts.Genesis, transaction, parts.Index, parts.Path, parts.Headers, parts.Votes.Commits);
+        var source = parts.Source is null ? null : Convert.ToHexStringLower(parts.Source);
+        return receipt.WithAmendments(parts.Votes.Amendments) with { Source = source };
     }
 
     /// <summary>Returns the header of a block and those after it, as far as the best chain continues it.</summary>

@@ -94,10 +94,19 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
             ? new(BlockPlaceFacts.Of(found.Height, found.Header, found.Confirmations))
             : null;
 
-    public async Task<BlockPlaceFacts?> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation) =>
-        await Translate(FinalityWait.Of(node, TimeProvider.System).FindWhenFinal(txid, longest, cancellation)) is { } found
-            ? BlockPlaceFacts.Of(found.Height, found.Header, found.Confirmations)
-            : null;
+    public async Task<FinalPlace?> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation)
+    {
+        try
+        {
+            return await Translate(node.Chain.WaitUntilFinal(txid, longest, cancellation)) is { Found: var found } final
+                ? new(BlockPlaceFacts.Of(found.Height, found.Header, found.Confirmations), final.ToReceipt())
+                : null;
+        }
+        catch (TypeLoadException)
+        {
+            return null;   // during a rolling upgrade, a silo may lack the method; the wallet then polls
+        }
+    }
 
     public async Task<bool> IsFinal(int height, CancellationToken cancellation) =>
         await Translate(node.Chain.ListBlocks(height, 1, cancellation)) is [{ Confirmations: null or { IsFinal: true } }];

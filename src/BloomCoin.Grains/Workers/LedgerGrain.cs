@@ -3,9 +3,11 @@ using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Chain.Rules;
 using BloomCoin.Grains.Chain;
+using BloomCoin.Grains.Waiting;
 using BloomCoin.Keys;
 using BloomCoin.Ledger.Storage;
 using Orleans.Concurrency;
+using Orleans.Dashboard;
 
 namespace BloomCoin.Grains.Workers;
 
@@ -13,22 +15,16 @@ namespace BloomCoin.Grains.Workers;
 /// <remarks>Reentrant, so that a question that takes long does not delay those after it. The grain has no state.</remarks>
 [StatelessWorker, Reentrant]
 internal sealed class LedgerGrain(
-    IChainStore chain, ICoinStore coins, IVoteStore votes, LocalBalances balances, ChainParameters parameters, TimeProvider time)
-    : Grain, ILedgerGrain, IIncomingGrainCallFilter
+    IChainStore chain, ICoinStore coins, BlockQueries queries, LocalBalances balances, IFinalTransactions finals, ClientWaits waits,
+    ChainParameters parameters, TimeProvider time) : Grain, ILedgerGrain, IIncomingGrainCallFilter
 {
     /// <summary>The largest number of outputs (about 60 KB) or block summaries (about 150 KB) in one page.</summary>
     private const int MaxPage = 1000;
 
     private const int MaxPayments = 10;
 
-    /// <summary>The most headers that a receipt adds to reach a <c>parent</c>: 370 KB of JSON.</summary>
-    private const int RepairReach = 2_000;
-
     /// <summary>How long callers wait for an answer by default. They wait for the supply six times as long.</summary>
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(10), LongQueryTimeout = 6 * QueryTimeout;
-
-    /// <summary>The number of blocks after a block that can confirm it: enough for each of 100 sealers to have had its turn.</summary>
-    private const int MostConfirming = SealerHistory.Length;
 
     /// <summary>How often the funds are read if a new block arrives each time.</summary>
     private const int MaxReads = 5;
@@ -36,7 +32,9 @@ internal sealed class LedgerGrain(
     /// <summary>How long the mempool may take to follow a new block. It usually takes milliseconds.</summary>
     private static readonly TimeSpan FollowTimeout = TimeSpan.FromSeconds(1);
 
-    public Task Invoke(IIncomingGrainCallContext context) => ReaderQueue.AsReader(context.Invoke);
+    public Task Invoke(IIncomingGrainCallContext context) => context is { MethodName: nameof(WaitUntilFinal), SourceId: { } client }
+        ? waits.Run(client, context.Invoke)
+        : ReaderQueue.AsReader(context.Invoke);
 
     public Task<Balance> GetBalance(Hash256 address) => Ask(QueryTimeout, end => balances.Read(address, end));
 
@@ -87,74 +85,11 @@ internal sealed class LedgerGrain(
         return header.Length == 0 ? null : await FindBlock(BlockHeader.HashOf(header));
     }
 
-    public async Task<BlockSummary[]> ListBlocks(int start, int count)
-    {
-        (start, count) = (Math.Max(0, start), Math.Clamp(count, 1, MaxPage));
-        if (parameters.Definition is not { } network)
-            return [.. (await chain.ReadOutlines(start, count)).Select((block, i) => Summarise(start + i, block))];
+    public Task<BlockSummary[]> ListBlocks(int start, int count) => queries.ListBlocks(Math.Max(0, start), Math.Clamp(count, 1, MaxPage));
 
-        // Before the blocks: those up to this height never change, but one that is read first could be replaced before its height is final.
-        var final = SealerSchedule.Of(network).FirstHeight is null ? 0 : await votes.ReadFinalHeight();
+    public Task<VoteSet?> FindCommits(int height) => queries.FindCommits(height);
 
-        // Every sealer that runs has a block among the next 2n. More are read only for blocks that votes have not made final.
-        var next = Math.Min(MostConfirming, 2 * network.SealersAt((int)Math.Min(int.MaxValue, (long)start + count)).Count);
-        var outlines = await chain.ReadOutlines(start, count + next);
-        var counts = CountSealers();
-        if (outlines.Count == count + next && counts.Take(count).Where(MayRise).Any())
-        {
-            outlines = await chain.ReadOutlines(start, count + MostConfirming);
-            counts = CountSealers();
-        }
-
-        return [.. outlines.Take(count).Select((block, i) => start + i == 0 ? Summarise(0, block) : Summarise(start + i, block) with
-        {
-            Sealer = block.Sealer,
-            Confirmations = new Confirmations(counts[i], network.SealersAt(start + i).Count) { Quorum = network.QuorumAt(start + i) },
-        })];
-
-        int[] CountSealers() => Confirming.Count(network, start, [.. outlines.Select(block => block.Sealer)], final);
-
-        bool MayRise(int sealers, int index) => start + index > final && sealers < network.SealersAt(start + index).Count;
-    }
-
-    /// <remarks>
-    /// A definition that came late has another list at some heights than the stored commits. These prove nothing under it, so the search
-    /// goes on behind them, in steps that double.
-    /// </remarks>
-    public async Task<VoteSet?> FindCommits(int height)
-    {
-        for (var step = 1L; await votes.FindCommits(height) is { Ballot: var ballot } commits; step *= 2)
-        {
-            if (parameters.Definition is { } network && SealerList.At(network, ballot.Height)?.Hash == ballot.List) return commits;
-            height = (int)Math.Min(ballot.Height + step, await votes.ReadFinalHeight());
-            if (height <= ballot.Height) break;
-        }
-
-        return null;
-    }
-
-    /// <remarks>
-    /// Shortly below a <c>parent</c> of the operators it returns the commits of that block, which show that the branch has not lost.
-    /// </remarks>
-    public async Task<ReceiptVotes?> FindReceiptVotes(int height)
-    {
-        var commits = await FindCommits(height);
-        if (commits is null && await votes.FindCommits(height) is not null)
-        {
-            // The store has an amendment a moment before the other silos of a cluster hear of it.
-            parameters.Adopt((await GrainFactory.GetGrain<IAmendmentGrain>(0).GetAmendments()).Adopted);
-            commits = await FindCommits(height);
-        }
-
-        if (commits is null || parameters.Definition is not { } network) return null;
-        var repair = network.Changes.LastOrDefault(entry => entry.Height - 1 - commits.Ballot.Height is > 0 and <= RepairReach
-            && entry.Parent is { } parent && network.Amendments.All(proof => proof.Block != parent));
-        if (repair is not null && await FindCommits(repair.Height - 1) is { } later && later.Ballot.Block == repair.Parent) commits = later;
-        return new ReceiptVotes(commits, [.. network.Amendments.Where(proof => proof.Height < commits.Ballot.Height)])
-        {
-            IsPublic = network.Members is null,
-        };
-    }
+    public Task<ReceiptVotes?> FindReceiptVotes(int height) => queries.FindReceiptVotes(height);
 
     /// <remarks>Every transaction has an output 0, and the store keeps outputs after they are spent, each with the height of its block.</remarks>
     public async Task<FoundBlock?> FindBlockOf(Hash256 txid)
@@ -175,20 +110,13 @@ internal sealed class LedgerGrain(
         async Task<int?> FindHeight() => (await coins.ReadCoins([new OutPoint(txid, 0)]))[0]?.Coin.Height;
     }
 
-    public async Task<FoundTransaction?> FindTransaction(Hash256 txid)
+    public Task<FoundTransaction?> FindTransaction(Hash256 txid) => Ask(QueryTimeout, end => queries.FindTransaction(txid, end));
+
+    [NoProfiling]   // the dashboard would show the wait as the duration of a call
+    public Task<FinalTransaction?> WaitUntilFinal(Hash256 txid, TimeSpan longest)
     {
-        for (var read = 0; read < MaxReads && await Ask(QueryTimeout, end => coins.FindTransaction(txid, end)) is { } found; read++)
-        {
-            var bytes = found.Bytes ?? (found.Height == 0 ? parameters.GenesisTransaction?.Bytes.ToArray() : null);
-            if (bytes is null) return null;
-            if (parameters.Definition is null) return new FoundTransaction(bytes, found.Height, found.Header, Confirmations: null);
-
-            // A reorganisation can come between the two reads, and the confirmations would be those of another block.
-            if (await ListBlocks(found.Height, 1) is [var block] && block.Header.AsSpan().SequenceEqual(found.Header))
-                return new FoundTransaction(bytes, found.Height, found.Header, block.Confirmations);
-        }
-
-        return null;
+        var wait = TimeSpan.FromSeconds(Math.Clamp(longest.TotalSeconds, 0, IFinalTransactions.MaxSeconds));
+        return Ask(wait + QueryTimeout, end => finals.Wait(txid, wait, ReceiptNeed.Usual, end));
     }
 
     public async Task<AvailableFunds> GetAvailable(Hash256 address)
@@ -211,9 +139,6 @@ internal sealed class LedgerGrain(
         using var end = new CancellationTokenSource(patience, time);
         return await question(end.Token);
     }
-
-    private BlockSummary Summarise(int height, BlockOutline block) =>
-        new(height, block.Header, block.Length, height == 0 && parameters.GenesisTransaction is not null ? 1 : block.Transactions);
 
     /// <summary>Returns null if the block has no sealer or is not on the best chain, which may have changed since its header was read.</summary>
     private async Task<Confirmations?> CountConfirmations(StoredHeader header)

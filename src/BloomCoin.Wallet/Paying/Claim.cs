@@ -16,6 +16,9 @@ internal sealed record Claim(Hash256 Payer, Hash256 Txid, UInt128 Digest, BlockP
     /// <summary>The transaction itself; null until it is read.</summary>
     public Transaction? Transaction { get; init; }
 
+    /// <summary>Its receipt, if that has come with the end of a wait.</summary>
+    public Receipt? Receipt { get; init; }
+
     public bool IsFinal => Block?.IsFinal() == true;
 
     public bool IsCancellation => Digest == Marks.Cancelled;

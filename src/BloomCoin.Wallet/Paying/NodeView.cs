@@ -145,16 +145,16 @@ internal sealed class NodeView(SharedReads reads, Rounds rounds)
     public async Task<Outcome> Await(OrderClaims claims, int number)
     {
         var (claim, name) = (claims[number]!, claims.NameOf(number));
-        var block = await reads.Waits.AwaitFinal(
+        var final = await reads.Waits.AwaitFinal(
             claim.Txid, () => AwaitFinal(claim.Txid), async () => (await AskAny(() => reads.FindClaims([name], _cancellation))).Value[0],
             _cancellation);
-        if (block is null) return Outcome.Waiting;
-        claims.Set(number, claim with { Block = block });
+        if (final is null) return Outcome.Waiting;
+        claims.Set(number, claim with { Block = final.Block, Receipt = final.Receipt });
         return Outcome.Advanced;
     }
 
     /// <summary>Waits at the node instead of pausing, and returns the block of a transaction if it is final by then.</summary>
-    public async Task<BlockPlaceFacts?> AwaitFinal(Hash256 txid)
+    public async Task<FinalPlace?> AwaitFinal(Hash256 txid)
     {
         try
         {

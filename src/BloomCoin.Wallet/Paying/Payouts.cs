@@ -26,6 +26,7 @@ internal static class Payouts
         {
             Fee = claim.Fee ?? own.GetValueOrDefault(claim.Txid),
             Block = claim.Block,
+            Receipt = claim.Receipt,
         };
     }
 

@@ -4,8 +4,8 @@ namespace BloomCoin.Wallet.Sharing;
 
 /// <summary>Makes the receipts of many transactions in one block from that block and one receipt of the node. Thread-safe.</summary>
 /// <remarks>
-/// A node reads the whole block for each receipt, although the receipts of a block have the same headers and votes. If anything is missing
-/// here, the call asks the node for its own receipt.
+/// The receipts of a block have the same headers and votes, so a busy key needs no request for each. If anything is missing here, the call
+/// asks the node for its own receipt.
 /// </remarks>
 internal sealed class SharedReceipts(IWalletNode node, Hash256 payer)
 {
@@ -23,12 +23,15 @@ internal sealed class SharedReceipts(IWalletNode node, Hash256 payer)
     private int _sourceBytes;
 
     /// <summary>Returns the receipt of a final transaction. If there is none, the refusal says why.</summary>
-    /// <param name="part">The transaction with its block.</param>
+    /// <param name="part">The transaction with its block, and with its receipt if the wait has brought one.</param>
     /// <param name="expected">How many calls will probably want a receipt of that block.</param>
     /// <param name="cancellation">Ends the wait.</param>
-    public async Task<Receipt> Get(PayoutPart part, int expected, CancellationToken cancellation) =>
-        await TryMake(part.Transaction, part.Block!.Hash, expected, cancellation)
-        ?? await node.GetReceipt(part.Transaction.Id, withSource: false, cancellation);
+    public async Task<Receipt> Get(PayoutPart part, int expected, CancellationToken cancellation)
+    {
+        Remember(part.Transaction);
+        return part.Receipt ?? await TryMake(part.Transaction, part.Block!.Hash, expected, cancellation)
+            ?? await node.GetReceipt(part.Transaction.Id, withSource: false, cancellation);
+    }
 
     private static async Task<T?> OrNull<T>(Func<Task<T?>> ask)
         where T : class
@@ -45,7 +48,6 @@ internal sealed class SharedReceipts(IWalletNode node, Hash256 payer)
 
     private async Task<Receipt?> TryMake(Transaction transaction, string hash, int expected, CancellationToken cancellation)
     {
-        Remember(transaction);
         Wanted? wanted;
         lock (_blocks)
         {

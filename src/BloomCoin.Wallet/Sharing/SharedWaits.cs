@@ -19,8 +19,8 @@ internal sealed class SharedWaits(TimeProvider time)
     /// <param name="wait">Waits at the node.</param>
     /// <param name="lookUp">Returns the claim of the transaction's name.</param>
     /// <param name="cancellation">Ends the wait.</param>
-    public async Task<BlockPlaceFacts?> AwaitFinal(
-        Hash256 txid, Func<Task<BlockPlaceFacts?>> wait, Func<Task<Claim?>> lookUp, CancellationToken cancellation)
+    public async Task<FinalPlace?> AwaitFinal(
+        Hash256 txid, Func<Task<FinalPlace?>> wait, Func<Task<Claim?>> lookUp, CancellationToken cancellation)
     {
         for (var (begun, seen) = (time.GetTimestamp(), Volatile.Read(ref _height)); time.GetElapsedTime(begun) < Rounds.LongestPause;)
         {
@@ -35,18 +35,18 @@ internal sealed class SharedWaits(TimeProvider time)
 
             if (ended is null) return await AwaitAtNode(wait);
             if (!isNews) await ended.WaitAsync(cancellation);
-            else if (await lookUp() is { IsFinal: true } claim) return claim.Txid == txid ? claim.Block : null;
+            else if (await lookUp() is { IsFinal: true } claim) return claim.Txid == txid ? new(claim.Block!) : null;
         }
 
         return null;
     }
 
-    private async Task<BlockPlaceFacts?> AwaitAtNode(Func<Task<BlockPlaceFacts?>> wait)
+    private async Task<FinalPlace?> AwaitAtNode(Func<Task<FinalPlace?>> wait)
     {
-        BlockPlaceFacts? block = null;
+        FinalPlace? final = null;
         try
         {
-            return block = await wait();
+            return final = await wait();
         }
         finally
         {
@@ -54,7 +54,7 @@ internal sealed class SharedWaits(TimeProvider time)
             {
                 _ended.SetResult();
                 _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
-                (_atNode, _height) = (_atNode - 1, block?.Height ?? _height);
+                (_atNode, _height) = (_atNode - 1, final?.Block.Height ?? _height);
             }
         }
     }

@@ -25,7 +25,7 @@ public sealed class WalletScenarioTests
         var scenario = new OrderScenario(name, key.Address, payee.Address, payee.Amount);
         var node = Interceptor.Of<IWalletNode>(   // a scenario answers only polls
             new OrleansWalletNode(new ScenarioNode(scenario, key.Address).CreateClient()),
-            (method, _) => method == nameof(IWalletNode.WaitUntilFinal) ? Task.FromResult<Api.BlockPlaceFacts?>(null) : null);
+            (method, _) => method == nameof(IWalletNode.WaitUntilFinal) ? Task.FromResult<FinalPlace?>(null) : null);
         using var wallet = new BloomWallet(node, key) { Time = new SkippingTime(), Random = new Random(1) };
 
         Assert.Equal(scenario.Result, await ScenarioRun.End(wallet, scenario, payee));

@@ -80,7 +80,7 @@ public sealed class ConfirmationTests
     {
         var store = DispatchProxy.Create<IChainStore, OutlineStore>();
         ((OutlineStore)store).Chain = [Genesis, .. chain.Select(sealer => Genesis with { Sealer = Key(sealer) })];
-        return new LedgerGrain(store, null!, null!, null!, network, TimeProvider.System).ListBlocks(start, count);
+        return new BlockQueries(store, null!, null!, network, null!).ListBlocks(start, count);
     }
 }
 

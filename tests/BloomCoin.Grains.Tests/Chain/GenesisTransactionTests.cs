@@ -71,5 +71,6 @@ public sealed class GenesisTransactionTests
     }
 
     private LedgerGrain Ledger(WriterScene scene) =>
-        new(scene.Store, scene.Coins, null!, new LocalBalances(scene.Coins, _network, null!), _network, TimeProvider.System);
+        new(scene.Store, scene.Coins, new(scene.Store, scene.Coins, null!, _network, null!), new(scene.Coins, _network, null!),
+            null!, null!, _network, TimeProvider.System);
 }

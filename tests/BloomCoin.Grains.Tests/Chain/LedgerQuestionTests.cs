@@ -20,7 +20,7 @@ public sealed class LedgerQuestionTests
     public async Task A_question_ends_in_the_store_when_its_caller_has_given_up()
     {
         var time = new FakeTimeProvider();
-        var question = new LedgerGrain(null!, _coins, null!, null!, ChainParameters.Mainnet, time).GetSupply();
+        var question = new LedgerGrain(null!, _coins, null!, null!, null!, null!, ChainParameters.Mainnet, time).GetSupply();
         await ((SlowStore)_coins).Asked(1);
         Assert.False(question.IsCompleted);
 

@@ -166,8 +166,8 @@ public sealed class FinalityReportTests
     }
 
     private static LedgerGrain LedgerOf(VotingScene node) =>
-        new(node.Storage.Chain, node.Storage.Coins, node.Storage.Votes, new(node.Storage.Coins, node.Network, null!), node.Network,
-            node.Time);
+        new(node.Storage.Chain, node.Storage.Coins, new(node.Storage.Chain, node.Storage.Coins, node.Storage.Votes, node.Network, null!),
+            new(node.Storage.Coins, node.Network, null!), null!, null!, node.Network, node.Time);
 
     private static async Task<string?> DescribeUndone(VotingScene node)
     {

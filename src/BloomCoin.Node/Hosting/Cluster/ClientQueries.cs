@@ -19,7 +19,7 @@ internal sealed class ClientQueries(ReadLimiter limiter, TimeProvider time) : II
     [
         .. Of<ILedgerGrain>(
             nameof(ILedgerGrain.GetBalance), nameof(ILedgerGrain.FindTransaction), nameof(ILedgerGrain.FindCommits),
-            nameof(ILedgerGrain.FindReceiptVotes)),
+            nameof(ILedgerGrain.FindReceiptVotes), nameof(ILedgerGrain.WaitUntilFinal)),
         .. Of<IChainGrain>(nameof(IChainGrain.GetTip), nameof(IChainGrain.GetEnd), nameof(IChainGrain.GetIdentity)),
         .. Of<IMempoolGrain>(
             nameof(IMempoolGrain.Find), nameof(IMempoolGrain.FindSpent), nameof(IMempoolGrain.FindContested),
