@@ -148,7 +148,15 @@ public sealed record HistoryPage(
     [property: JsonPropertyName("address")] string Address,
     [property: JsonPropertyName("indexed_height")] int IndexedHeight,
     [property: JsonPropertyName("transactions")] IReadOnlyList<HistoryFacts> Transactions,
-    [property: JsonPropertyName("next")] string? Next) : ApiRecord;
+    [property: JsonPropertyName("next")] string? Next) : ApiRecord
+{
+    /// <summary>
+    /// True if the node may have further transactions of the address: more are pending than it lists, or its index lacks final blocks.
+    /// Otherwise null.
+    /// </summary>
+    [JsonPropertyName("incomplete")]
+    public bool? Incomplete { get; init; }
+}
 
 /// <summary>A transaction from the point of view of one address.</summary>
 /// <param name="Txid">The transaction id.</param>

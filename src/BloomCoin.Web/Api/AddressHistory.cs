@@ -12,6 +12,45 @@ internal static class AddressHistory
     /// <summary>The rows that are read first in search of those that are newer than a page.</summary>
     private const int FewRows = 32, MostRows = 1000;
 
+    /// <summary>The most rows that one request passes over in search of what an address has sent. No index has only those.</summary>
+    // Tests: SentHistoryTests.
+    public const int MaxSearched = 5 * MostRows;
+
+    /// <summary>Returns one page of the history of an address.</summary>
+    /// <param name="node">The node.</param>
+    /// <param name="mempool">The pending transactions, which only the first page lists.</param>
+    /// <param name="owner">The address.</param>
+    /// <param name="before">Where the previous page has ended; null for the first page.</param>
+    /// <param name="count">The most transactions in blocks.</param>
+    /// <param name="isSentOnly">Whether to list only the transactions that spend coins of the address.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    public static async Task<HistoryPage> ReadPage(
+        IBloomClient node, PendingTransactions mempool, Hash256 owner, TransactionPlace? before, int count, bool isSentOnly,
+        CancellationToken cancellation)
+    {
+        var waiting = before is null ? await mempool.Read(cancellation) : [];
+        var isCut = before is null && mempool.IsCut;
+        var final = await FindFinal(node, cancellation);
+        var size = isSentOnly ? MostRows : count;
+        var (indexed, newest) = await node.Ledger.GetHistory(owner, before, size, cancellation);
+        var pending = await FindPending(node, waiting, owner, newest, cancellation);
+        var (rows, read) = (newest.Where(row => !isSentOnly || row.Sent > 0).ToList(), newest);
+        for (var searched = size; read.Length == size && rows.Count < count && searched < MaxSearched; searched += size)
+        {
+            read = (await node.Ledger.GetHistory(owner, read[^1].Place, size, cancellation)).Transactions;
+            rows.AddRange(read.Where(row => row.Sent > 0));
+        }
+
+        var confirmed = await Describe(node, owner, [.. rows.Take(count)], final, cancellation);
+        var end = confirmed.Count < rows.Count ? rows[confirmed.Count - 1] : read.Length == size ? read[^1] : null;
+        var filter = isSentOnly ? "&sent=true" : "";
+        var next = end is null ? null : ApiPath.Of($"/addresses/{owner}/history?before={end.Place}&limit={count}{filter}");
+        return new HistoryPage(owner.ToString(), indexed, [.. pending.Where(row => !isSentOnly || row.Sent > 0), .. confirmed], next)
+        {
+            Incomplete = isCut || indexed < final ? true : null,
+        };
+    }
+
     /// <summary>Returns the transactions of an address that were pending at the moment of the first page of its history.</summary>
     /// <remarks>
     /// The picture of the mempool is up to a second older than the page. Since then, a transaction may have entered a block that only a

@@ -127,6 +127,7 @@ internal static class AddressRoutes
         [Description("An Ed25519 public key, 64 hexadecimal digits.")] string address,
         [Description("The height and position of the last transaction of the previous page, as in its next path.")] string? before,
         [Range(1, MaxPage)] int? limit,
+        [Description("Whether to list only what the address has sent. A page can then be empty, and still have a next one.")] bool? sent,
         CancellationToken cancellation)
     {
         if (!AddressText.TryParse(address, out var owner, out var fault)) return Problem.Malformed($"{address} {fault}");
@@ -138,16 +139,6 @@ internal static class AddressRoutes
             last = place;
         }
 
-        var count = limit ?? DefaultPage;
-        var waiting = last is null ? await mempool.Read(cancellation) : [];
-        var final = await AddressHistory.FindFinal(node, cancellation);
-        var page = await node.Ledger.GetHistory(owner, last, count, cancellation);
-        var pending = await AddressHistory.FindPending(node, waiting, owner, page.Transactions, cancellation);   // no later page has any
-        var confirmed = await AddressHistory.Describe(node, owner, page.Transactions, final, cancellation);
-        var hasMore = confirmed.Count == count || confirmed.Count < page.Transactions.Length;
-        var next = hasMore && page.Transactions[confirmed.Count - 1].Place is var end
-            ? ApiPath.Of($"/addresses/{owner}/history?before={end}&limit={count}")
-            : null;
-        return TypedResults.Ok(new HistoryPage(owner.ToString(), page.IndexedHeight, [.. pending, .. confirmed], next));
+        return TypedResults.Ok(await AddressHistory.ReadPage(node, mempool, owner, last, limit ?? DefaultPage, sent == true, cancellation));
     }
 }

@@ -28,6 +28,9 @@ internal sealed class PendingTransactions(IBloomClient node, TimeProvider time) 
     /// <summary>When the last query of the node began, and when its answer was last known to be outdated.</summary>
     private long _read, _invalidated;
 
+    /// <summary>Whether the latest query has left transactions out because of its bounds.</summary>
+    public bool IsCut { get; private set; }
+
     public void Dispose() => _lock.Dispose();
 
     /// <summary>Returns the transactions, newest first.</summary>
@@ -57,7 +60,8 @@ internal sealed class PendingTransactions(IBloomClient node, TimeProvider time) 
 
     private async Task<IReadOnlyList<PendingTransaction>> Update(CancellationToken cancellation)
     {
-        var entries = (await node.Mempool.List(MaxTransactions, cancellation)).Transactions;
+        var view = await node.Mempool.List(MaxTransactions, cancellation);
+        var (entries, isCut) = (view.Transactions, view.Count > MaxTransactions);
         var known = _latest.ToDictionary(transaction => transaction.Txid);
         var unknown = entries.Where(entry => !known.ContainsKey(entry.Txid)).Select(entry => entry.Txid).ToArray();
         if (unknown.Length > 0)
@@ -65,11 +69,13 @@ internal sealed class PendingTransactions(IBloomClient node, TimeProvider time) 
             var answer = await node.Mempool.Find(unknown, MaxBytes, cancellation);
             var added = answer.Found.Split().Select(bytes => Transaction.TryParse(bytes, out var transaction, out _) ? transaction : null).OfType<Transaction>().ToArray();
             var facts = await SpentOutputs.Describe(node, added, cancellation);
+            isCut |= answer.Answered < unknown.Length || facts.Count < added.Length;
             for (var i = 0; i < facts.Count; i++)
                 known[added[i].Id] = new PendingTransaction(added[i].Id, facts[i], "") { Signers = SignerRecord.Read(added[i]) };
         }
 
         var contested = entries.Length == 0 ? [] : await node.Mempool.FindContested(Array.ConvertAll(entries, entry => entry.Txid), cancellation);
+        IsCut = isCut;
         return [.. entries.Zip(contested).Where(one => known.ContainsKey(one.First.Txid)).OrderByDescending(one => one.First.Received)
             .Select(one => known[one.First.Txid] with { Received = UtcTime.Format(one.First.Received), Contested = one.Second ? true : null })];
     }
