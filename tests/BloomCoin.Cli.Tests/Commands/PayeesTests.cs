@@ -95,11 +95,11 @@ public sealed class PayeesTests : IDisposable
 
         Save(("1.5", "INV-43"), ("2.5", ""), ("7", ""));
         Assert.Equal(1, await Pay("--yes"));
-        Assert.EndsWith("no address of this command lacks anything", _app.Error.TrimEnd(), StringComparison.Ordinal);
+        Assert.EndsWith("no address has got less than this command asks", _app.Error.TrimEnd(), StringComparison.Ordinal);
 
         Save(("1.6", "INV-42"), ("2.5", ""), ("7", ""));
         Assert.Equal((1, 2), (await Pay("--yes"), Payments));
-        Assert.Matches($"missing +{TestBlocks.Bob} 0.10000000 BLOOM: paid 11.00000000, asked 11.10000000", _app.Error);
+        Assert.Matches($"less +{TestBlocks.Bob} 0.10000000 BLOOM: paid 11.00000000 under this id, asked 11.10000000", _app.Error);
         Assert.Matches("3 payees are paid; .* bloom cancel .* 'March#rest2', and if that ends with 0, .* new --id", _app.Error);
     }
 
@@ -119,7 +119,13 @@ public sealed class PayeesTests : IDisposable
         Mine();
         await _app.Time.SkipPauses(until: () => cancelling.IsCompleted);
         Assert.Equal((0, 1, 2), (await cancelling, await Pay("--yes", "--rest"), Payments));
-        Assert.EndsWith("shows who is paid; pay only what you still owe under a new --id", _app.Error.TrimEnd(), StringComparison.Ordinal);
+        Assert.Contains("this id is closed, and other ids may have paid the same payees since", _app.Error, StringComparison.Ordinal);
+
+        // The differences may have been paid under another id by now.
+        Save(("1.6", "INV-42"), ("2.5", ""));
+        Assert.Equal((1, 2), (await Pay("--yes"), Payments));
+        Assert.Contains("this id is closed", _app.Error, StringComparison.Ordinal);
+        Assert.DoesNotMatch(@"asked|new --id|0\.10000000", _app.Error);
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using BloomCoin.Chain;
 using BloomCoin.Cli.Commands.Accounts;
+using BloomCoin.Cli.Commands.Network;
 using BloomCoin.Cli.Commands.Signing;
 using BloomCoin.Cli.Http;
 using BloomCoin.Keys;
@@ -40,7 +41,8 @@ public static class OrderCommands
             var keyFile = parsed.GetResult(payer)!.Tokens[0].Value is var text && KeyAddressCommand.IsFile(text) ? text : null;
             var status = await api.FindOrder(
                 parsed.GetValue(payer), parsed.GetRequiredValue(id), journal.Open(parsed, keyFile), cancellation);
-            Print(context, null, parsed.GetRequiredValue(id), status, parsed.GetValue(json));
+            var signers = await FindSigners(api, parsed.GetValue(payer), status, cancellation);
+            Print(context, null, parsed.GetRequiredValue(id), status, parsed.GetValue(json), signers);
             return status.State switch { OrderState.Paid => ExitCode.Done, OrderState.Open => ExitCode.NotFinal, _ => ExitCode.Refused };
         }), cancellation));
         return command;
@@ -141,9 +143,16 @@ public static class OrderCommands
         }
     }
 
-    internal static void Print(CommandContext context, string? change, string id, OrderStatus status, bool asJson)
+    /// <summary>Returns the signers that an order sets; null unless it is a change of signers, which pays only the payer.</summary>
+    private static async Task<SignersFacts?> FindSigners(NodeApi api, Hash256 payer, OrderStatus status, CancellationToken cancellation) =>
+        status.Transactions is [var txid] && status.Paid.Concat(status.Pending).ToList() is [var payee] && payee.Address == payer
+            ? (await api.Get($"transactions/{txid}", ApiJson.Default.FoundTransactionFacts, cancellation)).Transaction.NewSigners
+            : null;
+
+    internal static void Print(
+        CommandContext context, string? change, string id, OrderStatus status, bool asJson, SignersFacts? signers = null)
     {
-        var facts = OrderFacts.Of(id, status);
+        var facts = OrderFacts.Of(id, status) with { NewSigners = signers };
         if (asJson)
         {
             context.Report(change, facts, PayingJson.Default.OrderFacts);
@@ -152,10 +161,17 @@ public static class OrderCommands
 
         context.Report(change, sheet =>
         {
-            sheet.Add("state", facts.State.Replace('_', ' '));
+            sheet.Add("state", signers is null ? facts.State.Replace('_', ' ')
+                : $"change of signers, {(status.State == OrderState.Paid ? "final" : "not final")}");
             foreach (var txid in facts.Txids) sheet.Add("txid", txid);
             if (facts.Block is { } block) sheet.Add("block", $"{block.Height}");
             if (facts.Block?.Time is { } time) sheet.Add("time", time);
+            if (signers is not null)
+            {
+                signers.WriteTo(sheet, "new signers", "of the payer");
+                return;
+            }
+
             foreach (var payee in status.Paid) sheet.Add("paid", sheet.Describe(payee));
             foreach (var payee in status.Pending) sheet.Add("pending", sheet.Describe(payee));
             if (status.State != OrderState.Unknown) sheet.Add("payees", status.Summarise());

@@ -149,19 +149,22 @@ internal sealed record PaySession(CommandContext Context, NodeApi Node, PrivateK
         if (status.State == OrderState.Open)
         {
             return $"to finish it, repeat the command that has begun it; or stop it with {Command("cancel", id)}, and then "
-                + (payRest ?? "repeat this command to see what is missing");
+                + (payRest ?? "repeat this command to see the differences");
         }
 
         if (status.Paid.Count == 0) return Options.PaysRest ? "repeat the command without --rest" : Options.HowToPayAgain;
         if (rest is { Unpaid: [], Strangers: [] })
             return "these are all payees of this command" + (Options.PaysRest ? "" : $"; {Options.HowToPayAgain}");
-        if (payRest is not null && status.NextRest is not null) return payRest;
+        var shows = $"{Command("order", id)} shows who is paid";
+        if (Differences.IsClosed(status))
+            return $"{shows}; this id is closed, and other ids may have paid the same payees since, as bloom history would show";
+        if (payRest is not null) return payRest;
+        if (!order.PaysAll && Rest.Compare(order.Payees, status.Paid).TrueForAll(one => one.Paid > one.Asked))
+            return $"{shows}; under this id, no address has got less than this command asks";
 
-        // A job that repeats --rest could pay the missing rows too, unless its next id is used up.
-        var first = status.NextRest is { } next ? $"rule out a --rest with {Command("cancel", next)}, and if that ends with 0, " : "";
-        var isMissing = order.PaysAll || Rest.Compare(order.Payees, status.Paid).Exists(one => one.Paid < one.Asked);
-        return $"{Command("order", id)} shows who is paid; "
-            + (isMissing ? $"{first}pay only what you still owe under a new --id" : "no address of this command lacks anything");
+        // A job that repeats --rest could pay the same rows, unless its next id is used up.
+        return $"{shows}; other ids may have paid the same payees, so check bloom history; if you still owe something, note it, "
+            + $"close this id with {Command("cancel", status.NextRest!)}, and if that ends with 0, pay it under a new --id";
     }
 
     private string Command(string verb, string id) => $"bloom {verb} {Quote(Options.KeyFile)} {Quote(id)}";

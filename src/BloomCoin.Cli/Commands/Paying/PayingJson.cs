@@ -55,6 +55,9 @@ internal sealed record OrderFacts(
     string Id, string State, IReadOnlyList<string> Txids, BlockPlaceFacts? Block, IReadOnlyList<VerifiedPayeeFacts> Paid,
     IReadOnlyList<VerifiedPayeeFacts> Pending, int UnsentParts, string? NextRest)
 {
+    /// <summary>The signers that the order sets, if it is a change of signers.</summary>
+    public SignersFacts? NewSigners { get; init; }
+
     public static OrderFacts Of(string id, OrderStatus status) => new(
         id, NameOf(status.State), [.. status.Transactions.Select(txid => $"{txid}")], status.Block,
         [.. status.Paid.Select(VerifiedPayeeFacts.Of)], [.. status.Pending.Select(VerifiedPayeeFacts.Of)], status.UnsentParts,
