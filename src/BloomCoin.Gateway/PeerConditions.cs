@@ -135,7 +135,6 @@ internal sealed class PeerConditions(
     {
         List<(string? Text, string Public)> causes =
         [
-            (DescribeBans(), "an operator's ban may keep out a missing node"),
             (admission.DescribeLastingRefusals(), "this node keeps refusing a balancer or a private address"),
             .. configured.Missing.Select(peer => (Describe("configured peer", peer), "a configured peer cannot be reached")),
         ];
@@ -148,6 +147,8 @@ internal sealed class PeerConditions(
         }
 
         causes.RemoveAll(cause => cause.Text is null);
+        if ((causes.Count > 0 || Array.Exists(Waits, conditions.HoldsInNode)) && DescribeBans() is { } banned)
+            causes.Insert(0, (banned, "an operator's ban may keep out a missing node"));
         conditions.Report(
             ConditionKind.PeerUnreachable, causes.Count > 0 ? string.Join("; ", causes.Select(cause => cause.Text)) : null,
             string.Join("; ", causes.Select(cause => cause.Public).Distinct(StringComparer.Ordinal)));
@@ -160,7 +161,7 @@ internal sealed class PeerConditions(
     private string? DescribeBans()
     {
         const int MostNamed = 5;
-        if (!Array.Exists(Waits, conditions.HoldsInNode) || bans.ListManual() is not { Count: > 0 } banned) return null;
+        if (bans.ListManual() is not { Count: > 0 } banned) return null;
         var names = string.Join(", ", banned.Take(MostNamed)) + (banned.Count > MostNamed ? $" and {banned.Count - MostNamed} more" : "");
         return $"an operator has banned {names}, and a ban also keeps sealers out: if a missing node connects from there, run bloom unban";
     }

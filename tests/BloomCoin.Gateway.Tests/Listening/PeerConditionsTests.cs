@@ -305,6 +305,18 @@ public sealed class PeerConditionsTests : IAsyncDisposable
         Assert.Empty(_conditions.Active);
     }
 
+    [Fact]
+    public async Task The_ban_of_a_configured_peer_is_named_also_while_the_chain_waits_for_nobody()
+    {
+        var ban = new AddressBan("127.0.0.1", _gateway.Time.GetUtcNow(), _gateway.Time.GetUtcNow().AddHours(1), "", true);
+        _gateway.Bans.Take(new BanNews(default!, IsWhole: true, Bans: [ban], Lifted: []));
+        var conditions = Make(new GatewayOptions { Connect = [ReservedPorts.TakeEndPoint()] });
+        await Eventually.True("the attempt has failed", () => _configured.Missing.Any());
+        _gateway.Time.Advance(PeerConditions.MissingTimeout);
+        conditions.Beat();
+        Assert.StartsWith("an operator has banned 127.0.0.1", TextOf(ConditionKind.PeerUnreachable), StringComparison.Ordinal);
+    }
+
     private async Task Connect(string from, int lead) =>
         await SessionPair.Establish(_gateway, from: from, time: _gateway.Time.GetUtcNow() + TimeSpan.FromSeconds(lead));
 
