@@ -5,6 +5,7 @@ import { onChange, watchAddress } from "./changes.js";
 import { element, make, patch, replace } from "./dom.js";
 import { columns, pendingBadge, title } from "./facts.js";
 import { List } from "./list.js";
+import { isRefund } from "./marks.js";
 import { isCancellation, readTransaction } from "./outputs.js";
 import { refundButton } from "./receiving.js";
 import { fileLink } from "./screen.js";
@@ -96,8 +97,8 @@ function row(transaction, isOwn) {
   const { and_others: andOthers, references: texts, signers } = transaction;
   const change = BigInt(received) - BigInt(sent) + BigInt(fee), more = texts?.length - MaxReferences;
   const isRefundable = isOwn && final && sent === 0 && other && !andOthers && payments?.length <= MaxReferences;
-  const refunds = isRefundable && leftOf(transaction).map((left, i) => left <= 0
-    ? make("span", { className: "note refund" }, "refunded")
+  const refunds = isRefundable && leftOf(transaction).map((left, i) => isRefund({ payees: [payments[i]] }) ? undefined
+    : left <= 0 ? make("span", { className: "note refund" }, "refunded")
     : refundButton(left === received ? "Refund" : `Refund ${bloom(left)}`,
       { payer: other, output: payments[i].output, refunded: payments[i].amount - left }, left));
   return make("tr", null,
@@ -105,7 +106,7 @@ function row(transaction, isOwn) {
       `${change < 0 ? "−" : change > 0 ? "+" : ""}${bloom(change < 0 ? -change : change)}`,
       coinbase && make("span", { className: "note" }, " reward"), fee > 0 && make("span", { className: "note fee" }, `fee ${bloom(fee)}`)),
     make("td", null, other && [sent > 0 ? "to " : "from ", addressLink(other), andOthers && " and others"],
-      signers ? make("div", { className: "purpose" }, `new signers: ${describeSigners(signers)}`, listKeys(signers))
+      signers ? make("div", { className: "purpose" }, `change of signers: ${describeSigners(signers)}`, listKeys(signers))
       : sent > 0 && payments?.length === 0 && purposeOf(txid),
       references(texts?.slice(0, MaxReferences)), more > 0 && make("span", { className: "note" }, `and ${more} more`)),
     make("td", null, ago(time)),

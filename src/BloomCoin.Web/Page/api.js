@@ -13,6 +13,7 @@ import { genesis, root } from "./url.js";
  * @property {boolean} [isSilent] Whether the page has given up waiting for the answer.
  * @property {boolean} [isBehind] Whether the node says that it is not current.
  * @property {boolean} [isSettled] Whether the node would give the same answer to another attempt.
+ * @property {string} [path] That of a read, as get takes it.
  *
  * @typedef {Error & Details} Failure Its message is a sentence for the user.
  *
@@ -170,7 +171,7 @@ async function call(path, decode, change) {
         const isPatient = isUnread || (!change && (isSilent || (isOverload && !status)));
         if (isSettled || attempt >= (isPatient ? AttemptsAtLimit : change ? 1 : Attempts)) {
           trouble = isSettled ? undefined : message;
-          throw failure;
+          throw Object.assign(/** @type {Failure} */ (failure), { path: change ? undefined : `/${path}` });
         }
 
         repeating.set(request, `${message} Trying again…`);

@@ -7,12 +7,14 @@ import { describeRow, except, findEarlier, noticeOfEarlier, search, timeOf, with
 import { isFinal } from "./final.js";
 import { keySetup, passwordInput } from "./keySetup.js";
 import { Cancelled, digestOf, hasOwnId, idOf, isRefund, join, nameOf, partsOf } from "./marks.js";
+import { chooseOffer } from "./offer.js";
 import * as oldJournal from "./oldJournal.js";
 import { NotPaid, pauses } from "./order.js";
 import { describeOrder } from "./orderState.js";
 import { listPayees, showWhole } from "./orderView.js";
 import { payeesOf, pays, readTransaction, sumOf } from "./outputs.js";
 import { lessTheFee, quote } from "./payment.js";
+import { describeProgress } from "./progress.js";
 import { receiving } from "./receiving.js";
 import { checkRefund, sumRefunds } from "./refunds.js";
 import { fault, largeAmount, party, quoted, receiptButton, sentence, ticket, verdict } from "./screen.js";
@@ -27,35 +29,13 @@ import { readWhole } from "./wholeOrder.js";
  * @typedef {import("./marks.js").Order} Order
  * @typedef {import("./order.js").Signer} Signer
  * @typedef {import("./earlier.js").Earlier} Earlier
- * @typedef {import("./order.js").Wanted & { refunds?: string[] }} Wanted With the txids of the earlier refunds of the same payment.
+ * @typedef {import("./order.js").Wanted & { refunds?: string[], closes?: boolean }} Wanted With the txids of the earlier refunds of the
+ * same payment, and whether it is the cancellation that closes the name of its table.
  * @typedef {Wanted & Earlier & { fee?: number }} Paid
  * @typedef {import("./screen.js").Child} Child
  * @typedef {Signer & { unlock?: (password: string) => Promise<Signer> }} Key
  * @typedef {{ address: string, amount?: number, reference?: string, link: string, outputs?: Order["outputs"] }} Request
  */
-
-/** @type {Record<import("./order.js").Progress, [import("./screen.js").Tone, string, string]>} */
-const Steps = {
-  sending: ["pending", "Paying…", "Asking the network."],
-  waiting: ["pending", "Paying…", "Your coins wait for the next block."],
-  pending: ["pending", "Paying…", "Sent. It waits for a block."],
-  in_block: ["pending", "Paying…", "It is in a block, which is not final yet."],
-  unreachable: ["unsure", "No answer yet", "It may be paid already. This page keeps trying."],
-  delayed: ["unsure", "Not decided yet", "This node does not accept it now, but another one may have it. This page keeps trying."],
-  underpaid: ["pending", "Paying…", "Sent, but the network's fee has risen since. It may wait for long, unless you pay the present fee."],
-  held: ["pending", "Paying…", "Another transaction has this id, and waits for a block."],
-  sealed: ["pending", "Paying…", "Another transaction has this id, in a block that is not final yet."],
-};
-
-/** @type {Partial<Record<import("./order.js").Progress, string>>} What a cancellation says in place of the words of a payment. */
-const CancellingWords = {
-  pending: "The cancellation is sent. The payment is still made if it reaches a block first.",
-  in_block: "The cancellation is in a block, which is not final yet.",
-  underpaid: "The cancellation is sent, and waits for a block.",
-  held: "The node holds the payment, so it will probably be made. If it has waited for a minute, this page tries to replace it with a "
-    + "cancellation, for about twice its fee.",
-  sealed: "The payment is in a block, so it will probably be made. It can be cancelled only if that block is undone.",
-};
 
 /** The most earlier payments that a screen links. */
 const MaxLinked = 5;
@@ -83,9 +63,12 @@ const whom = payees => [
   ["Network", quoted(network)],
 ];
 
-/** @type {(id: string, paid: import("./marks.js").Payee[]) => [string, Child][]} */
-const progressOf = (id, paid) =>
-  [["Order id", quoted(id)], ["Final so far", paid.length > 0 && `${price(sumOf(paid))} to ${counted(paid.length, "payee")}`]];
+/** @type {(wanted: Wanted, paid: import("./marks.js").Payee[]) => [string, Child][]} */
+const progressOf = (wanted, paid) => [
+  ...whom(wanted.order.payees),
+  ["Order id", quoted(wanted.closes ? tableOf(wanted).id : wanted.id)],
+  ["Final so far", paid.length > 0 && `${price(sumOf(paid))} to ${counted(paid.length, "payee")}`],
+];
 
 /** @type {(verb: string, ...children: Child[]) => HTMLElement} */
 const heading = (verb, ...children) => make("div", { className: "asked" }, make("h1", null, verb), ...children);
@@ -115,6 +98,12 @@ const describeOld = (entry, order) => ({ ...entry, order, isFinal: true, time: e
 
 /** @type {(wanted: Wanted) => Order} Returns the table, with its name, of which an order pays all rows or the rest. */
 const tableOf = ({ id, order }) => order.table ?? { ...order, id };
+
+/**
+ * Searches the payments that an order could repeat. A refund of the till or the wallet needs no search: checkRefund counts the others.
+ * @type {(payer: string, order: Order) => ReturnType<typeof search>}
+ */
+const searchFor = async (payer, order) => order.refundedBefore === undefined ? search(payer) : { rows: [] };
 
 /** Leads back to the till from which a refund was opened, or to the wallet. */
 function exitUrl() {
@@ -182,13 +171,14 @@ export class Checkout {
   }
 
   /**
-   * Shows an order. An earlier payment with its id is decided first. A request that has payments says how it stands; any other order may
-   * be meant again, so the payer is asked.
+   * Shows an order, whether a link, a form, a reload or a reminder has led to it. An earlier payment with its id is decided first.
    * @param {Order} asked
    * @param {Child} [notes] What the payer must know before paying.
-   * @param {boolean} isAgain Whether the payer wants to pay a request again.
+   * @param {object} [occasion]
+   * @param {boolean} [occasion.isAgain] Whether the payer wants to pay a request again.
+   * @param {string} [occasion.begunId] An id for which some node may have a transaction.
    */
-  async open(asked, notes, isAgain = false) {
+  async open(asked, notes, { isAgain, begunId } = {}) {
     const payer = this.#key.address, digest = await digestOf(asked), order = { ...asked };
     const { latest: old } = await oldJournal.find(payer, order);
     if (old && !old.block) return void this.#run({ ...old, order, isSent: true }, { isEarlier: true });
@@ -198,19 +188,21 @@ export class Checkout {
     }
 
     order.id ??= await idOf(order);
-    const [{ found, nextId }, { rows }] = await Promise.all([listRepeats(payer, order.id), search(payer)]);
+    const [{ found, nextId }, { rows }] = await Promise.all([listRepeats(payer, order.id), searchFor(payer, order)]);
     const payments = found.filter(claim => claim.digest !== Cancelled), [last, paidLast] = [found.at(-1), payments.at(-1)];
-    const next = { id: nextId, payer, order, amount: sumOf(order.payees), refunds: payments.map(claim => claim.txid) };
+    const refunds = payments.map(claim => claim.txid);
+    const next = { id: nextId, payer, order, amount: sumOf(order.payees), refunds, isSent: nextId === begunId };
     for (const claim of found) if (isFinal(claim.block)) forgetOrder({ ...next, id: claim.id });
     if (last && !isFinal(last.block) && !isCounted(order, last))
-      return this.resume({ ...next, id: last.id, refunds: next.refunds.filter(txid => txid !== last.txid) });
+      return this.resume({ ...next, id: last.id, refunds: refunds.filter(txid => txid !== last.txid) });
 
     // The id also finds a payment that is too old for the search of the history, or that a predecessor has made.
     const isPaid = paidLast && isFinal(paidLast.block)
       && pays(await readTransaction(paidLast.txid), order.payees, order.isAll || isRefund(order));
     const own = isPaid ? await describe({ ...next, id: paidLast.id }, paidLast) : old && describeOld(old, order);
     const earlier = withFinal(findEarlier(rows, order)[0], own ? [own] : []);
-    if (!order.isRequest || isAgain || earlier.every(one => isCounted(order, one))) await this.#ask(next, notes, { earlier: [earlier] });
+    const { screen } = chooseOffer(order, { earlier, isBegun: isSent(next), isAgain });
+    if (screen === "ask") await this.#ask(next, notes, { earlier: [earlier] });
     else await this.#showStanding(next, { notes, own, known: earlier });
   }
 
@@ -267,17 +259,37 @@ export class Checkout {
       const isOpen = openIds.length > 0, state = describeOrder(whole, table.payees, rows ? paidHeadline : "Paid");
       const part = (/** @type {string} */ id) => ({ id, payer, order: { ...join([]), isTable: true, table }, amount: 0n, isSent: true });
       for (const id of whole.endedIds) forgetOrder(part(id));
+      const complain = (/** @type {Error} */ failure) => problem.textContent = failure.message;
+      const close = () => this.#askToClose({ ...part(nextId), closes: true }, state.rows).catch(complain);
       replace(this.element, [...showWhole(whole, state),
-        due && action("rest", "Pay the rest", () => ask()?.catch(failure => problem.textContent = failure.message), "primary"),
-        due && problem,
+        state.main === "rest" && action("rest", "Continue with the other rows", () => ask()?.catch(complain), "primary"),
+        state.main === "close" && action("close", "Close this name", close, "primary"),
+        state.main !== "done" && problem,
         isOpen && action("cancel-order", "Cancel the rest", () => this.#cancelOrder(part(openIds[0]))),
-        state.mayClose && action("close", "Close this name", () => this.#cancelOrder(part(nextId)), "primary"),
-        make("a", { id: "done", className: `button ${due || isOpen || state.mayClose ? "quiet" : "primary"}`, href: exitUrl() },
+        make("a", { id: "done", className: `button ${state.main !== "done" || isOpen ? "quiet" : "primary"}`, href: exitUrl() },
           isOpen ? "Leave this page" : "Done"),
         stage === "complete" && claims.length === 1 && receiptButton(claims[0].txid, whole.payments.length)]);
     };
     await refresh();
     if (!signal.aborted) this.#follow(refresh);
+  }
+
+  /**
+   * Asks before the name of a table is closed.
+   * @param {Wanted} wanted
+   * @param {import("./orderState.js").Row[]} rows
+   */
+  async #askToClose(wanted, rows) {
+    const { payer } = wanted, table = tableOf(wanted), problem = fault(), order = { outputs: [{ address: payer, amount: 1 }] };
+    const funds = await lookUp(payer, [], one => !quote(order, one, payer).isShort), cost = quote(order, funds, payer);
+    const back = () => this.#showTable(table).catch(failure => problem.textContent = failure.message);
+    this.close();
+    this.#render(heading("Close this name"), ticket([["Name", quoted(table.id)], ["Fee", price(cost.fee)]]),
+      sentence("A closed name pays nothing more, on any device. It then shows only what it has paid, so note these differences now."),
+      listPayees(rows.filter(row => row.isWarning)),
+      this.#cancellingForm({ ...wanted, feeRate: funds.fee_rate }, "close-now", "Close the name",
+        findKeyFault(this.#key, funds.signers) ?? cost.fault),
+      action("back", "Back", back), problem);
   }
 
   /** Ends the screen, and returns the signal that ends the next one. */
@@ -311,11 +323,11 @@ export class Checkout {
     while (this.element.firstChild === shown && !await show().then(() => true, () => false)) await pause();
   }
 
-  #cancelButton(label = "Cancel") {
+  #cancelButton(label = "Cancel", isMain = false) {
     return action("cancel", label, () => {
       this.close();
       this.#cancel();
-    });
+    }, isMain ? "primary" : "quiet");
   }
 
   /**
@@ -339,7 +351,11 @@ export class Checkout {
     const { payees, outputs } = join(parts.slice(paidParts)), rest = { ...order, outputs: [...outputs, ...blanks] };
     const name = await nameOf(id, paidParts), { latest: old } = await oldJournal.find(payer, order);
     const list = make("div", { hidden: !order.isTable }), repeat = warning("earlier"), hasNotice = order.refundedBefore === undefined;
-    const reach = make("p", { id: "reach", className: "note" });
+    const reach = warning("reach");
+    const others = (await listUndecided(payer)).filter(other => other.id !== id && other.order.payees.some(isPayee));
+
+    /** @type {import("./offer.js").Offer["main"] | undefined} */
+    let main;
     let agreed = wanted, isBusy = false;
     const begin = async (/** @type {boolean} */ cancels) => {
       if (isBusy) return;
@@ -352,8 +368,25 @@ export class Checkout {
         [problem.textContent, isBusy] = [/** @type {Error} */ (failure).message, false];
       }
     };
+    const onsubmit = (/** @type {Event} */ event) => {
+      event.preventDefault();
+      begin(false);
+    };
+    const notices = others.map(other => notice(other, true)), mayCancel = isBegun && paidParts === 0;
+    const draw = () => {
+      const cancel = mayCancel && action("cancel-order", "Cancel the payment", () => begin(true), main === "cancel" ? "primary" : "quiet");
+      const leave = this.#cancelButton(isBegun ? "Leave this page" : main === "pay" ? "Cancel" : "Do not pay", main === "leave");
+      button.className = main === "pay" ? "primary" : "";
+      replace(this.element, [top, list, notes, isPayee(key) && !ownRequest && sentence("This pays your own address."), ...notices,
+        repeat, reach,
+        (isBegun || own.length > 0) && warning("begun", own.length > 0 ? "This pays only the rows that this name has not paid."
+          : "This payment was begun, and is not decided. Unless you cancel it, it can still be made."),
+        make("form", { onsubmit }, password && make("label", null, "Password of your key", password), problem, lack,
+          main === "cancel" ? cancel : main === "leave" && leave, button),
+        less, main !== "cancel" && cancel, topUp, main !== "leave" && leave]);
+    };
     const refresh = async () => {
-      const { rows, limit } = await search(payer);   // first, so that a payment with this id is not taken for another one
+      const { rows, limit } = await searchFor(payer, order);   // first, so that a payment with this id is not taken for another one
       const [funds, refund] = await Promise.all([
         lookUp(payer, [name], one => !quote(rest, one, payer).isShort), checkRefund(payer, order, refunds)]);
       if (signal.aborted) return;
@@ -369,7 +402,7 @@ export class Checkout {
       const words = hasNotice ? noticeOfEarlier({ ...order, payees }, before) : undefined;
       const states = payees.map((payee, at) => describeRow(payee, before[at]));
       Object.assign(repeat, { hidden: !words, textContent: words ?? "" });
-      Object.assign(reach, { hidden: !limit || !hasNotice, textContent: limit ?? "" });
+      if (limit) Object.assign(reach, { hidden: false, textContent: limit });
       if (order.isTable && list.dataset.shown !== JSON.stringify(states)) {
         list.dataset.shown = JSON.stringify(states);
         replace(list, [listPayees(payees.map((payee, at) => ({ ...payee, state: states[at], isWarning: true })))]);
@@ -388,22 +421,16 @@ export class Checkout {
       button.textContent = `${verb} ${price(cost.amount)}${words ? " more" : ""}`;
       button.disabled = (obstacle ?? cost.fault) !== undefined;
       [lack.textContent, topUp.hidden] = [obstacle ?? cost.fault ?? "", obstacle !== undefined || !cost.isShort];
+
+      // Paying never takes the place of another main button, for the same reason.
+      const offer = chooseOffer({ ...order, payees }, { earlier: hasNotice ? before.flat() : [], isBegun: mayCancel, isAgain: true,
+        undecided: others.map(other => other.order), isCutShort: limit !== undefined });
+      if (offer.main === main || (main && main !== "pay")) return;
+      main = offer.main;
+      draw();
     };
-    const others = (await listUndecided(payer)).filter(other => other.id !== id && other.order.payees.some(isPayee));
     await refresh();
-    if (signal.aborted) return;
-    const onsubmit = (/** @type {Event} */ event) => {
-      event.preventDefault();
-      begin(false);
-    };
-    this.#render(top, list, notes,
-      isPayee(key) && !ownRequest && sentence("This pays your own address."), ...others.map(other => notice(other, true)), repeat, reach,
-      (isBegun || own.length > 0) && warning("begun", own.length > 0 ? "This pays only the rows of the table that are not paid."
-        : "This payment was begun, and is not decided. If you pay now, it is still paid only once."),
-      make("form", { onsubmit }, password && make("label", null, "Password of your key", password), problem, lack, button), less,
-      isBegun && paidParts === 0 && action("cancel-order", "Cancel the payment", () => begin(true)),
-      topUp, this.#cancelButton(isBegun ? "Leave this page" : "Cancel"));
-    this.#follow(refresh);
+    if (!signal.aborted) this.#follow(refresh);
   }
 
   /**
@@ -415,7 +442,7 @@ export class Checkout {
    * @param {boolean} [task.isEarlier] Whether a payment that this screen has not signed is no news of this browser.
    */
   async #run(wanted, { signer, cancels, isEarlier = true }) {
-    const { id, order, amount } = wanted, signal = this.close(), run = { ...wanted, isSent: isSent(wanted) };
+    const { id, order, amount, closes } = wanted, signal = this.close(), run = { ...wanted, isSent: isSent(wanted) };
     const figure = () => amount > 0 && largeAmount(amount);
 
     /** @type {import("./marks.js").Payee[]} */
@@ -433,17 +460,14 @@ export class Checkout {
       run.isSent ||= ["pending", "in_block", "underpaid"].includes(progress);
       if (signal.aborted || shown === `${progress} ${paid.length}`) return;
       [shown, final] = [`${progress} ${paid.length}`, [...paid]];
-      const [tone, headline, words] = Steps[progress];
+      const { tone, headline, words, mayCancel } = describeProgress(progress, { signs: signer !== undefined, cancels, closes });
       const raise = () => this.#ask(run, undefined, { paidParts }).catch(failure => this.#showEnd(run, undefined, failure.message, paid));
-      this.#render(cancels
-        ? verdict(tone, "Cancelling…", figure(), sentence(CancellingWords[progress] ?? words))
-        : verdict(tone, signer || progress !== "sending" ? headline : "Checking…", figure(), sentence(words)),
-      ticket([...whom(order.payees), ...progressOf(id, paid)]),
-      !cancels && progress === "underpaid" && action("raise", "Pay the present fee", raise, "primary"),
-      !cancels && action("cancel-order", paid.length > 0 ? "Cancel the rest" : "Cancel the payment", () => this.#cancelOrder(run, signer)),
-      make("a", { id: "leave", className: "button quiet", href: exitUrl() }, "Leave this page"),
-      progress === "delayed" && make("details", { id: "refusal" }, make("summary", null, "Details for the network's operator"),
-        make("p", { className: "note whole" }, reason)));
+      this.#render(verdict(tone, headline, figure(), sentence(words)), ticket(progressOf(run, paid)),
+        mayCancel && progress === "underpaid" && action("raise", "Pay the present fee", raise, "primary"),
+        mayCancel && action("cancel-order", `Cancel the ${paid.length > 0 ? "rest" : "payment"}`, () => this.#cancelOrder(run, signer)),
+        make("a", { id: "leave", className: "button quiet", href: exitUrl() }, "Leave this page"),
+        progress === "delayed" && make("details", { id: "refusal" }, make("summary", null, "Details for the network's operator"),
+          make("p", { className: "note whole" }, reason)));
     };
     if (signer && !("hex" in run)) keep();
     report("sending");
@@ -457,7 +481,7 @@ export class Checkout {
         const paid = await describe(run, claim);
         if (!signal.aborted) await this.#showStanding(paid, { own: paid, isNew: !isBefore, isTooLate: cancels });
       });
-      else if (outcome === "open") this.#insist(() => "hex" in run ? this.open(order) : this.#ask(run));
+      else if (outcome === "open") this.#insist(() => this.open(order, undefined, { begunId: id }));
       else if (outcome === "cancelled") this.#showEnd(run, "Cancelled", "Nothing was paid, and this payment can never be made.");
       else this.#showEnd(run, "Not paid", isRefund(order) ? "Another refund of this payment came first." : "Its id has another order.");
     } catch (failure) {
@@ -475,15 +499,27 @@ export class Checkout {
   #cancelOrder(wanted, signer = this.#key.unlock ? undefined : this.#key) {
     if (!isSent(wanted)) return this.#showEnd(wanted, "Stopped", "This page has sent nothing.");
     if (signer) return this.#run(wanted, { signer, cancels: true });
-    const password = passwordInput("unlock"), problem = fault(), onsubmit = (/** @type {Event} */ event) => {
-      event.preventDefault();
-      this.#key.unlock?.(password.value)
-        .then(signer => this.#run(wanted, { signer, cancels: true }), failure => problem.textContent = failure.message);
-    };
     this.close();
     this.#render(heading("Cancel the payment", wanted.amount > 0 && largeAmount(wanted.amount)),
-      make("form", { onsubmit }, make("label", null, "Password of your key", password), problem,
-        make("button", { id: "cancel-order", className: "primary" }, "Cancel the payment")), this.#cancelButton("Leave this page"));
+      this.#cancellingForm(wanted, "cancel-order", "Cancel the payment"), this.#cancelButton("Leave this page"));
+  }
+
+  /**
+   * Returns the form that signs a cancellation, after the password of an encrypted key.
+   * @param {Wanted} wanted
+   * @param {string} id That of its button.
+   * @param {string} label
+   * @param {string} [obstacle]
+   */
+  #cancellingForm(wanted, id, label, obstacle) {
+    const key = this.#key, password = key.unlock && passwordInput("unlock"), problem = fault(obstacle);
+    const onsubmit = (/** @type {Event} */ event) => {
+      event.preventDefault();
+      (key.unlock?.(password.value) ?? Promise.resolve(key))
+        .then(signer => this.#run(wanted, { signer, cancels: true }), failure => problem.textContent = failure.message);
+    };
+    return make("form", { onsubmit }, password && make("label", null, "Password of your key", password), problem,
+      make("button", { id, className: "primary", disabled: obstacle !== undefined }, label));
   }
 
   /**
@@ -493,13 +529,14 @@ export class Checkout {
    * @param {import("./marks.js").Payee[]} paid The payees of the final parts.
    */
   #showEnd(wanted, headline, reason, paid = []) {
-    const { id, order, amount } = wanted, why = sentence(reason);
+    const { order, amount, closes } = wanted, why = sentence(reason), isCancelled = headline === "Cancelled";
     const retry = () => headline ? this.open(order.table ?? order).catch(again => why.textContent = again.message) : this.resume(wanted);
     this.close();
     this.#render(verdict(headline ? "undone" : "unsure", headline ?? "Not decided yet", amount > 0 && largeAmount(amount), why),
-      ticket([...whom(order.payees), ...progressOf(id, paid)]),
-      action("retry", headline === "Cancelled" ? "Pay after all" : "Try again", retry, "primary"),
-      !headline && action("cancel-order", "Cancel the payment", () => this.#cancelOrder(wanted)), this.#cancelButton("Leave this page"));
+      ticket(progressOf(wanted, paid)), isCancelled && this.#cancelButton("Done", true),
+      action("retry", isCancelled ? "Pay after all" : "Try again", retry, isCancelled ? "quiet" : "primary"),
+      !headline && !closes && action("cancel-order", "Cancel the payment", () => this.#cancelOrder(wanted)),
+      !isCancelled && this.#cancelButton("Leave this page"));
   }
 
   /**
@@ -515,7 +552,7 @@ export class Checkout {
   }
 
   /**
-   * Shows what is paid of an order, and follows that. Looks unlike the till's result, because a payee must not trust the payer's screen.
+   * Shows what the key has paid, and follows that. Looks unlike the till's result, because a payee must not trust the payer's screen.
    * @param {Wanted} wanted
    * @param {object} facts
    * @param {Child} [facts.notes]
@@ -526,11 +563,10 @@ export class Checkout {
    */
   async #showStanding({ payer, order }, { notes, own, known, ...occasion }) {
     const problem = fault(), signal = this.close(), first = known?.filter(one => !isCounted(order, one)) ?? (own ? [own] : []);
-    const offer = (/** @type {Order} */ next, isAgain = false) =>
-      () => this.open(next, notes, isAgain).catch(failure => problem.textContent = failure.message);
+    const payAgain = () => this.open(order, notes, { isAgain: true }).catch(failure => problem.textContent = failure.message);
     let shown = "";
     const draw = (/** @type {Earlier[]} */ payments, /** @type {bigint} */ refunded, /** @type {string | undefined} */ limit) => {
-      const { tone, headline, amount, words, rest, again } = describeStanding(order, payments, refunded, occasion);
+      const { tone, headline, amount, words, again } = describeStanding(order, payments, refunded, occasion);
       const now = JSON.stringify([headline, words, payments.map(one => one.txid), limit]);
       if (signal.aborted || now === shown) return;
       shown = now;
@@ -539,11 +575,9 @@ export class Checkout {
       const links = payments.slice(0, MaxLinked).map(({ txid }) => /** @type {[string, Child]} */ (["Payment", transactionLink(txid)]));
       replace(this.element, [verdict(tone, headline, amount > 0 && largeAmount(amount), sentence(words)),
         ticket([...whom(order.payees), ["Fee", Boolean(paid?.fee) && price(paid?.fee)], ["Time", only && timeOf(only)], ...links]),
-        rest?.isAdvised && action("rest", rest.label, offer(rest.order), "primary"),
-        make("a", { id: "done", className: `button ${rest?.isAdvised ? "quiet" : "primary"}`, href: exitUrl() },
-          rest?.isAdvised ? "Leave this page" : "Done"),
-        paid && receiptButton(paid.txid, order.payees.length), rest?.isAdvised === false && action("rest", rest.label, offer(rest.order)),
-        again && action("again", again, offer(order, true)), problem, limit && make("p", { id: "reach", className: "note" }, limit),
+        make("a", { id: "done", className: "button primary", href: exitUrl() }, "Done"),
+        paid && receiptButton(paid.txid, order.payees.length), again && action("again", again, payAgain), problem,
+        limit && make("p", { id: "reach", className: "note" }, "This page could not search all your payments."),
         paid && !("hex" in paid) && make("p", { id: "order-id", className: "note whole" }, `Order id: ${paid.id}`)]);
     };
     const refresh = async () => {

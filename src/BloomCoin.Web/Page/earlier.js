@@ -1,5 +1,5 @@
 // Says what a key has already paid or sent to the payees of an order. An id cannot say that: it changes with every amount and every row.
-import { readHistory } from "./history.js";
+import { readPages } from "./history.js";
 import { sumOf } from "./outputs.js";
 import { number, price } from "./values.js";
 
@@ -17,30 +17,37 @@ import { number, price } from "./values.js";
  * @property {string} [reference]
  */
 
-/** How many of the key's newest transactions are searched, and how many of them one request asks for. */
+/** How many of the key's newest payments are searched, and how many of them one request asks for. */
 const MaxSearched = 1000, PageSize = 200;
+
+/** The most requests of one search. The node passes over up to 5 000 received transactions for each. */
+const MaxPages = 20;
 
 /** @type {Map<string, Row>} The final transactions that were read, newest first. A page has only one key. */
 let finals = new Map();
 
-/** @type {Row | undefined} The oldest transaction up to which none was left out; undefined if that is the key's first. */
-let horizon;
+/** Whether a search has ended before it reached the key's first transaction, or those that were read before. */
+let hasGap = false;
 
 /** @param {Payee} payee Without a reference, only an equal amount shows that the same thing may be meant. */
-const purposeOf = ({ address, amount, reference }) => reference ? `${address} for ${reference}` : `${address} ${amount}`;
+export const purposeOf = ({ address, amount, reference }) => reference ? `${address} for ${reference}` : `${address} ${amount}`;
 
 /**
- * Searches the key's newest transactions, pending ones included. Says how far back it has looked, unless it has read all.
+ * Searches what the key has sent, pending transactions included. With a limit, it says why it may have missed some.
  * @param {string} payer
  * @returns {Promise<{ rows: Row[], limit?: string }>}
  */
 export async function search(payer) {
   let count = 0;
-  const fresh = await readHistory(payer, row => finals.has(row.txid) || ++count >= MaxSearched, PageSize);
-  if (count >= MaxSearched) horizon = fresh.at(-1);
+  const known = finals, isKnown = (/** @type {Row} */ row) => known.has(row.txid);
+  const { rows: fresh, hasOlder, lacksNewest } = await readPages(`addresses/${payer}/history?sent=true&limit=${PageSize}`,
+    row => isKnown(row) || (row.sent > 0 && ++count >= MaxSearched), MaxPages);
+  hasGap ||= hasOlder && !fresh.some(isKnown);
   const rows = [...new Map([...fresh.map(row => /** @type {const} */ ([row.txid, row])), ...finals]).values()];
   finals = new Map(rows.filter(row => row.final).map(row => [row.txid, row]));
-  return { rows, limit: horizon && `This page has looked for earlier payments only back to ${timeOf(horizon)}.` };
+  const limit = hasGap ? "Your history is too long for this page to search, so you may have paid this before."
+    : lacksNewest ? "This node cannot list all your latest payments now, so you may have paid this before." : undefined;
+  return { rows, limit };
 }
 
 /**
@@ -112,5 +119,5 @@ export function noticeOfEarlier({ payees, isTable }, earlier) {
   if (!isTable) return `${whom} you ${describeEarlier(earlier[0])}. This is another payment.`;
   const rows = payees.length === 1 ? "this address" : `the addresses in ${number(count)} of these ${number(payees.length)} rows`;
   return `You have paid or sent money to ${rows} before, as the list shows. This pays every row in full. `
-    + "To see what an earlier table has left due, enter this one under that table's name.";
+    + "To continue or correct an earlier table, enter this one under that table's name.";
 }

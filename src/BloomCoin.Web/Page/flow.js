@@ -34,11 +34,13 @@ export function showFlow({ recent, periods = [] }) {
   text("timed", timed && timed !== recent ? `median, ${duration(secondsSince(timed.start))} ago` : "median");
 
   for (const period of periods) known.set(period.start, period);
+  showBars();
+}
+
+/** Places the periods by the clock, so that they also move away from "now" while the node sends none. */
+export function showBars() {
   for (const start of known.keys()) if (secondsSince(start) > 2 * Span) known.delete(start);
-  const all = [...known.values()], newest = periods.at(-1);
-  if (!newest) return;
-  const end = Date.parse(newest.start) / 1000 + newest.length;
-  const place = (/** @type {Period} */ { start, length }) => ({ age: end - Date.parse(start) / 1000, length });
+  const all = [...known.values()], place = (/** @type {Period} */ { start, length }) => ({ age: secondsSince(start), length });
   counts.show(all.filter(one => one.length >= Shortest).map(one => ({ ...place(one), value: one.payments / one.length })));
   delays.show(all.flatMap(one => one.median === undefined ? [] : { ...place(one), value: one.median, peak: one.slowest }));
 }

@@ -4,19 +4,24 @@ import { getCurrent } from "./api.js";
 /** @typedef {import("./tally.js").Row} Row */
 
 /**
- * Returns the transactions of an address, newest first, at least up to the first one that is old enough.
- * @param {string} address
+ * Returns the rows of some pages, newest first, at least up to the first one that is old enough.
+ * @param {string} path That of the first page.
  * @param {(row: Row) => boolean} isOldEnough
- * @returns {Promise<Row[]>}
+ * @returns {Promise<{ rows: Row[], hasOlder: boolean, lacksNewest: boolean }>} With whether the node may lack the newest transactions.
  */
-export async function readHistory(address, isOldEnough, pageSize = 100) {
+export async function readPages(path, isOldEnough, maxPages = Infinity) {
   /** @type {Map<string, Row>} */
   const rows = new Map();
-  for (let next = `addresses/${address}/history?limit=${pageSize}`; next;) {
+  for (let next = path, count = 1, lacksNewest = false; ; count++) {
     const [page] = await getCurrent(next, () => true);
     for (const row of page.transactions) rows.set(row.txid, row);
-    next = page.transactions.some(isOldEnough) ? undefined : page.next;
+    lacksNewest ||= Boolean(page.isBehind || page.incomplete);
+    next = page.next;
+    if (page.transactions.some(isOldEnough) || !next || count === maxPages)
+      return { rows: [...rows.values()], hasOlder: Boolean(next), lacksNewest };
   }
-
-  return [...rows.values()];
 }
+
+/** @type {(address: string, isOldEnough: (row: Row) => boolean, maxPages?: number) => Promise<Row[]>} */
+export const readHistory = async (address, isOldEnough, maxPages) =>
+  (await readPages(`addresses/${address}/history?limit=100`, isOldEnough, maxPages)).rows;

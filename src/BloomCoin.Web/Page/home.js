@@ -6,7 +6,7 @@ import { Chart } from "./chart.js";
 import { Circle, orderOf } from "./circle.js";
 import { showMerge, showSilos } from "./cluster.js";
 import { element, make, replace, text } from "./dom.js";
-import { rates, showFlow } from "./flow.js";
+import { rates, showBars, showFlow } from "./flow.js";
 import { showPayments } from "./latest.js";
 import { on } from "./live.js";
 import { duration, number, percent, secondsSince } from "./values.js";
@@ -41,6 +41,7 @@ export function show() {
   on("vitals", showFlow);
   on("vitals", showVitals);
   setInterval(() => { if (state) showAge(); }, 1000);
+  setInterval(showBars, 1000);
 }
 
 // Fills the chart with what the node remembers.

@@ -1,5 +1,7 @@
-// Decides what the pages say of an order and its table. Knows nothing of the page or the node.
+// Decides what the pages say of an order and its table. Other names may have paid the same rows, so it never says what is due. Knows
+// nothing of the page or the node.
 import { sumOf } from "./outputs.js";
+import { describeSigners } from "./signers.js";
 import { counted, price } from "./values.js";
 
 /**
@@ -14,7 +16,7 @@ import { counted, price } from "./values.js";
  * @property {string} words
  * @property {[string, string | false][]} totals
  * @property {Row[]} rows
- * @property {boolean} mayClose Whether to offer the cancellation of the next rest.
+ * @property {"rest" | "close" | "done"} main The main button. Closing cancels the next rest. None of them signs without asking.
  */
 
 /**
@@ -43,17 +45,24 @@ function compareByAddress(payees, payments) {
 /** @type {(account: Account) => Row} */
 function rowOf({ address, note, asked, paid, isFinal }) {
   const got = `${isFinal ? "has got" : "gets, not final yet,"} ${price(paid)} under this name`;
-  const difference = asked === 0n ? ", but is not in this table"
+  const comparison = asked === 0n ? ", but is not in this table"
     : paid < asked ? `: ${price(asked - paid)} less than the table asks`
     : paid > asked ? `: ${price(paid - asked)} more than the table asks` : "";
-  return { address, note, amount: Number(asked), state: got + difference, isWarning: asked !== paid };
+  return { address, note, amount: Number(asked), state: got + comparison, isWarning: asked !== paid };
 }
 
 /** @param {{ amount: number | bigint }[]} some */
 const total = some => some.length > 0 && `${price(sumOf(some))} to ${counted(some.length, "payee")}`;
 
 /** @param {{ isFinal: boolean } | undefined} payment */
-const stateOf = payment => !payment ? "not paid" : payment.isFinal ? "paid" : "not final yet";
+const stateOf = payment => !payment ? "nothing under this name" : payment.isFinal ? "paid" : "not final yet";
+
+/** @param {{ amount: number | bigint }[]} some */
+const difference = some => some.length > 0 && `${total(some)}, under this name`;
+
+/** @param {Whole} whole */
+const totalsOf = ({ payments }) => /** @type {OrderState["totals"]} */ (
+  [["Paid", total(payments.filter(one => one.isFinal))], ["Not final yet", total(payments.filter(one => !one.isFinal))]]);
 
 /**
  * @param {Whole} whole
@@ -62,52 +71,87 @@ const stateOf = payment => !payment ? "not paid" : payment.isFinal ? "paid" : "n
  * @returns {OrderState}
  */
 export function describeOrder(whole, payees, paidHeadline) {
-  const { stage, payments, rows, strangers, due, isClosed, nextId } = whole, hasTable = payees.length > 0, isChanged = strangers.length > 0;
+  const { stage, rows, strangers, isClosed } = whole, isSame = strangers.length === 0 && rows.every(Boolean);
+
+  // The differences of a closed name are paid under other names, so they can be out of date.
+  const hasEnded = stage === "complete" || stage === "ended";
+  return payees.length === 0 || (isClosed && hasEnded && !isSame)
+    ? describeAlone(whole, paidHeadline, payees.length > 0) : describeTable(whole, payees, paidHeadline);
+}
+
+/** @typedef {[import("./screen.js").Tone, string, string]} Verdict */
+
+/** @type {(whole: Whole) => Verdict | undefined} Returns what an order says whatever its table asks; undefined if that matters. */
+function judgeAny({ stage, payments, signers, due }) {
+  if (stage === "unused")
+    return ["unsure", "Not known", "This node has no transaction of this order any more. Another node may have one."];
+  if (stage === "pending") return ["pending", "Not final yet", "The node holds a transaction of this order, which is not final yet."];
+  if (stage === "open" || payments.length > 0 || due) return undefined;
+  return signers ? ["sent", "Change of signers", `It is final, and has given the address ${describeSigners(signers)}. It pays nobody.`]
+    : ["undone", "Cancelled", "Nothing was paid under this id, and it pays nothing any more."];
+}
+
+/**
+ * Says only what an order has paid.
+ * @param {Whole} whole
+ * @param {string} paidHeadline
+ * @param {boolean} hasOtherTable Whether the payer has entered a table that the order has not paid as it is.
+ * @returns {OrderState}
+ */
+function describeAlone(whole, paidHeadline, hasOtherTable) {
+  const { stage, payments, isClosed } = whole;
+
+  /** @type {Verdict} */
+  const [tone, headline, words] = judgeAny(whole) ?? (
+    stage === "open" ? ["short", "Partly paid", "The rest can still be paid, with the same table and name, or be cancelled."]
+    : stage === "complete" && !hasOtherTable ? ["sent", paidHeadline, "It is final."]
+    : isClosed ? ["sent", "This name is closed", "It has paid the amounts below, and pays nothing more. Other names may have paid the "
+      + "same payees since. The history in the wallet has all your payments."]
+    : ["short", "Partly paid", "The rest was cancelled. With the same table and name, the wallet shows which rows this name has paid."]);
+  return { tone, headline, words, totals: totalsOf(whole), rows: payments.map(one => ({ ...one, state: stateOf(one) })), main: "done" };
+}
+
+/**
+ * Compares an order with a table.
+ * @param {Whole} whole
+ * @param {Payee[]} payees
+ * @param {string} paidHeadline
+ * @returns {OrderState}
+ */
+function describeTable(whole, payees, paidHeadline) {
+  const { stage, payments, rows, strangers, due } = whole, isChanged = strangers.length > 0;
   const accounts = isChanged ? compareByAddress(payees, payments) : [];
   const differences = (/** @type {bigint} */ sign) =>
     accounts.map(({ asked, paid }) => ({ amount: sign * (asked - paid) })).filter(({ amount }) => amount > 0n);
-  const unpaid = isChanged ? differences(1n) : payees.filter((_, at) => !rows[at]), excess = differences(-1n);
-  const isOtherwise = accounts.some(({ asked, paid }) => paid > 0n && paid !== asked);
-  const headline = isOtherwise ? "Paid with other amounts" : payments.length > 0 ? "Partly paid" : "Not paid";
-  const needsOtherName = (stage === "complete" || stage === "ended") && unpaid.length > 0 && !due;
+  const less = isChanged ? differences(1n) : payees.filter((_, at) => !rows[at]), more = differences(-1n);
+  const partly = accounts.some(({ asked, paid }) => paid > 0n && paid !== asked) ? "Paid with other amounts" : "Partly paid";
+  const mayClose = (stage === "complete" || stage === "ended") && less.length > 0 && !due;
 
-  /** @returns {[import("./screen.js").Tone, string, string]} */
+  /** @returns {Verdict} */
   function judge() {
-    if (stage === "unused")
-      return ["unsure", "Not known", "This node has no transaction of this order any more. Another node may have one."];
-    if (stage === "pending") return ["pending", "Not final yet", "The node holds a transaction of this order, which is not final yet."];
+    if (due) return ["short", partly, "This name has not paid the other rows. Other names may have paid them."];
     if (stage === "open") {
-      return ["short", headline, due || !hasTable ? "The rest can still be paid, with the same table and name, or be cancelled."
-        : "This name was begun with other rows, or with another sequence of them. Enter that table to finish it. "
-          + "Or cancel its rest; this page then shows what is still due."];
+      return ["short", partly, "This name was begun with other rows, or with another sequence of them. Enter that table to finish it, "
+        + "or cancel its rest."];
     }
 
-    if (payments.length === 0) return ["undone", "Cancelled", "Nothing was paid under this id, and it pays nothing any more."];
-    if (needsOtherName) {
-      return ["short", headline, isClosed
-        ? "This name is closed, and pays nothing more. Put only the amounts that are not paid into a table with another name."
-        : `This name has paid other rows, so it cannot pay this table. Close it first, which cancels ${nextId}. `
-          + "Then put only the amounts that are not paid into a table with another name."];
+    if (mayClose) {
+      return ["short", partly, "This name has paid other rows, so it cannot pay this table. The differences count only this name, and "
+        + "other names may have paid them. If you still owe something, close this name, and pay that under another name."];
     }
 
-    if (due) return ["short", headline, "The other rows are not paid, unless you pay them now."];
-    if (excess.length > 0) return ["over", headline, "Nothing more is due. Some addresses have got more than this table asks."];
+    if (more.length > 0) return ["over", partly, "Under this name, some addresses have got more than this table asks, and none less."];
     if (isChanged) return ["sent", paidHeadline, "Each address has got what this table asks, but with other references or in other rows."];
-    if (hasTable) return ["sent", paidHeadline, "It is final. To pay the same table again, give it another name."];
-    if (stage === "complete") return ["sent", paidHeadline, "It is final."];
-    return ["short", headline, "The rest was cancelled. With the same table and name, the wallet shows the rows that are not paid."];
+    return ["sent", paidHeadline, "It is final. To pay the same table again, give it another name."];
   }
 
-  const [tone, title, words] = judge();
+  const [tone, headline, words] = judgeAny(whole) ?? judge();
   return {
     tone,
-    headline: title,
+    headline,
     words,
-    totals: [["Paid", total(payments.filter(one => one.isFinal))], ["Not final yet", total(payments.filter(one => !one.isFinal))],
-      ["Not paid", total(unpaid)], ["Paid too much", total(excess)]],
-    rows: isChanged ? accounts.map(rowOf)
-      : hasTable ? payees.map((payee, at) => ({ ...payee, state: stateOf(rows[at]), isWarning: !rows[at] }))
-      : payments.map(payment => ({ ...payment, state: stateOf(payment) })),
-    mayClose: needsOtherName && !isClosed,
+    totals: [...totalsOf(whole), ["Less than asked", difference(less)], ["More than asked", difference(more)]],
+    rows: isChanged ? accounts.map(rowOf) : payees.map((payee, at) => ({ ...payee, state: stateOf(rows[at]), isWarning: !rows[at] })),
+    main: due ? "rest" : mayClose ? "close" : "done",
   };
 }

@@ -12,6 +12,7 @@ import { Cancelled } from "./marks.js";
  * @property {{ output: string, amount?: number, address?: string, signer?: string }[]} inputs
  * @property {Output[]} outputs
  * @property {number} [fee]
+ * @property {import("./signers.js").Signers} [new_signers]
  */
 
 const MaxCached = 1000;
@@ -37,13 +38,17 @@ export const markOf = ({ coinbase, inputs, outputs: [first, second] }) =>
 /** @param {Transaction} transaction */
 export const isCancellation = transaction => markOf(transaction)?.endsWith(Cancelled) === true;
 
+/** @param {Transaction} transaction Returns whether it sets the signers of its payer, and pays nobody else. */
+export const isChangeOfSigners = ({ new_signers: signers, outputs }) =>
+  signers !== undefined && outputs.every(output => output.change || output.amount === 0);
+
 /**
  * Returns the outputs that are payments. If all return to the payer, the first one is a payment to one's own address, and no change.
  * @param {Transaction} transaction
  */
 export function payeesOf(transaction) {
   const paid = transaction.outputs.filter(output => output.amount > 0), payees = paid.filter(one => !one.change || one.reference);
-  return payees.length > 0 || isCancellation(transaction) ? payees : paid.slice(0, 1);
+  return payees.length > 0 || isCancellation(transaction) || isChangeOfSigners(transaction) ? payees : paid.slice(0, 1);
 }
 
 /**

@@ -7,6 +7,9 @@ import { price } from "./values.js";
 
 /** @typedef {import("./marks.js").Order} Order */
 
+/** The most pages in which a payer's refunds are searched, because anybody can lengthen a history. A missed refund offers no payment. */
+const MaxPages = 20;
+
 /**
  * Returns why an order is a refund that is not due, or else what refunds have cost since its payment. A refund that the history
  * lacks takes this one's id, so that only one is paid.
@@ -39,7 +42,7 @@ export async function checkRefund(payer, order, earlier) {
 export async function sumRefunds(payer, order, payments) {
   const final = payments.filter(one => one.isFinal), unread = new Set(final.map(one => one.txid));
   if (final.length === 0) return 0n;
-  const rows = await readHistory(payer, row => unread.delete(row.txid) && unread.size === 0);
+  const rows = await readHistory(payer, row => unread.delete(row.txid) && unread.size === 0, MaxPages);
   const isForOne = (/** @type {string} */ reference) => final.some(({ txid, output }) =>
     output ? reference === refundReference(output) : reference.startsWith(refundReference(`${txid}:`)));
   return sumOf(rows.filter(row => row.final && row.sent === 0 && order.payees.some(payee => payee.address === row.other))

@@ -18,7 +18,8 @@ import { genesis } from "./url.js";
 /**
  * @typedef {import("./order.js").Signer & { publicKey: string, file: string, unlock?: unknown }} Key
  * @typedef {import("./signers.js").Signers} Signers
- * @typedef {{ id: string, file: string, publicKey: string }} Change With the new key.
+ * @typedef {{ id: string, file: string, publicKey: string, since?: number }} Change With the new key, and the height at which the signers
+ * were set that it replaces.
  */
 
 /** @param {Key} key */
@@ -37,7 +38,15 @@ export const forgetRekey = key => localStorage.removeItem(storedAs(key));
 const isMadeBy = async ({ txid }, { publicKey }) => readRecord((await readTransaction(txid)).outputs)?.keys.includes(publicKey) === true;
 
 /**
- * Gives the browser the new key if a final transaction has made it a signer, and returns whether it has.
+ * Returns whether another change is final, and has left neither key a signer. A node that is behind can show signers from before the key.
+ * @type {(key: Key, change: Change, signers: Signers | undefined) => Promise<boolean>}
+ */
+const isOvertaken = async (key, { publicKey, since = Infinity }, signers) =>
+  (signers?.height ?? 0) > since && !isSigner(key, signers) && !isSigner({ ...key, publicKey }, signers)
+  && isFinal(await get(`blocks/${signers?.height}?limit=1`));
+
+/**
+ * Gives the browser the new key if a final transaction has made it a signer, and returns whether it has. Drops a change that has lost.
  * @param {Key} key
  */
 export async function finishRekey(key) {
@@ -45,9 +54,9 @@ export async function finishRekey(key) {
   if (!change) return false;
   const name = await nameOf(change.id);
   const isDecided = (/** @type {import("./claims.js").Claim} */ one) => one.name === name && isFinal(one.block);
-  const claim = (await lookUp(key.address, [name], funds => funds.claims.some(isDecided))).claims.find(isDecided);
-  if (!claim) return false;
-  const isMade = await isMadeBy(claim, change);
+  const { claims, signers } = await lookUp(key.address, [name], funds => funds.claims.some(isDecided)), claim = claims.find(isDecided);
+  if (!claim && (claims.some(one => one.name === name && one.block) || !await isOvertaken(key, change, signers))) return false;
+  const isMade = claim !== undefined && await isMadeBy(claim, change);
   if (isMade) {
     replaceStored(key, change.file);
     localStorage.setItem(Unread, change.publicKey);
@@ -134,6 +143,7 @@ function showChange(steps, key, change, signers, onStored) {
 
       // Two changes at once would leave it open which file is the address's.
       if ((findBegun(key) ?? change).id !== change.id) throw new Error("Another tab has begun to replace this key. Reload the page.");
+      if (!isSent) change.since = now?.height ?? 0;
       localStorage.setItem(storedAs(key), JSON.stringify(change));
       onStored();
       state.textContent = "Replacing… Keep the files of both keys until this is final.";
@@ -143,13 +153,14 @@ function showChange(steps, key, change, signers, onStored) {
       await finishRekey(key);
       location.reload();
     } catch (failure) {
-      if (failure instanceof NotPaid) {
+      if (await finishRekey(key).catch(() => false)) return location.reload();
+      if (failure instanceof NotPaid || !findBegun(key)) {
         forgetRekey(key);
         change.id = newId();
         onStored();
       }
 
-      state.textContent = findBegun(key) ? "It is not decided. Keep the files of both keys." : "The key was not replaced.";
+      state.textContent = findBegun(key) ? "It is not decided. Keep the files of both keys." : "Your new key has not become the signer.";
       [button.disabled, problem.textContent] = [false, /** @type {Error} */ (failure).message];
     }
   };

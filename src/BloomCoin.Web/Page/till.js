@@ -38,6 +38,9 @@ const States = { pending: "pending", contested: "contested", in_block: "not fina
 
 const Keys = ["1", "2", "3", "4", "5", "6", "7", "8", "9", ".", "0", "⌫"], MaxEarlier = 20, MaxCounted = 30;
 
+/** How often a payment that is not decided is looked up, in milliseconds. The node sends no news when only its knowledge improves. */
+const Pause = 3000;
+
 const Prompt = isSecureContext ? "Scan to pay" : "To pay";
 
 const screen = make("section", { className: "terminal", id: "till" });
@@ -154,13 +157,17 @@ function listEarlier(earlier) {
 function follow(request, canRefund, refusesKey) {
   let shown = "";
   replace(screen, [make("div", { className: "asked" }, largeAmount(request.amount), sentence("Checking…"))]);
-  onChange(async () => {
+  const update = onChange(async () => {
     await refreshRequests([request]);
     if (await refusesKey()) return void (shown = "");
     const now = JSON.stringify(request.payments);
     if (now !== shown) replace(screen, await describe(request, canRefund));
     shown = now;
-  })();
+  });
+  update();
+  setInterval(() => {
+    if (!document.hidden && request.payments.some(({ state }) => state !== "final" && state !== "undone")) update();
+  }, Pause);
 }
 
 /**

@@ -4,10 +4,10 @@ import { facts, title } from "./facts.js";
 import { isFinal } from "./final.js";
 import { getFromAny, lookUp, progressOf } from "./knowledge.js";
 import { on } from "./live.js";
-import { isCancellation, payeesOf, sumOf } from "./outputs.js";
+import { payeesOf, sumOf } from "./outputs.js";
 import { receiptButton } from "./screen.js";
 import { listKeys } from "./signers.js";
-import { recordOf, transactionCard } from "./transactions.js";
+import { kindOf, transactionCard } from "./transactions.js";
 import { ago, blockLink, bloom, number } from "./values.js";
 
 const MostSides = 1000;
@@ -24,9 +24,8 @@ export async function show(txid) {
   const found = await getFromAny(`transactions/${txid}`), { transaction } = found;
   const isStart = !transaction.coinbase && transaction.inputs.length === 0, signedBy = make("div", { id: "signed-by" });
   replace(element("page"), [
-    title(isCancellation(transaction) ? "Cancellation of an order"
-      : recordOf(transaction) && transaction.outputs.every(output => output.change || output.amount === 0) ? "Record of signers"
-      : `${transaction.coinbase ? "Reward" : isStart ? "Allocation" : "Payment"} of ${bloom(sumOf(payeesOf(transaction)))}`),
+    title(kindOf(transaction)
+      ?? `${transaction.coinbase ? "Reward" : isStart ? "Allocation" : "Payment"} of ${bloom(sumOf(payeesOf(transaction)))}`),
     make("section", null,
       stateOf(txid, found, signedBy),
       transactionCard(transaction, MostSides, false),

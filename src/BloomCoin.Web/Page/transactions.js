@@ -1,16 +1,17 @@
 // A transaction as a card: who pays on the left, who is paid on the right.
 import { make } from "./dom.js";
-import { markOf, payeesOf } from "./outputs.js";
-import { describeSigners, listKeys, readRecord, RecordAt } from "./signers.js";
+import { isCancellation, isChangeOfSigners, markOf, payeesOf } from "./outputs.js";
+import { describeSigners, listKeys, RecordAt } from "./signers.js";
 import { addressLink, bloom, paymentLink, references, transactionLink } from "./values.js";
 
 // Shows up to a number of inputs and outputs each. The heading is left out on the page of the transaction itself.
 export function transactionCard(transaction, most, hasHeading = true) {
   const { txid, inputs, outputs, coinbase, fee } = transaction, payees = new Set(payeesOf(transaction));
-  const record = recordOf(transaction), others = record ? outputs.toSpliced(RecordAt, 1 + record.keys.length) : outputs;
+  const record = transaction.new_signers, others = record ? outputs.toSpliced(RecordAt, 1 + record.keys.length) : outputs;
   const shown = withoutTexts(others.slice(markOf(transaction) ? 1 : 0));
   return make("article", { className: "transaction" },
-    hasHeading && make("h3", null, transactionLink(txid), make("span", { className: "note" }, coinbase ? "reward" : fee === undefined ? "" : `fee ${bloom(fee)}`)),
+    hasHeading && make("h3", null, transactionLink(txid), make("span", { className: "note" },
+      coinbase ? "reward" : [kindOf(transaction), fee !== undefined && `fee ${bloom(fee)}`].filter(Boolean).join(", "))),
     make("div", { className: "flow" },
       make("ul", { "aria-label": "from" }, coinbase
         ? make("li", null, make("span", { className: "note" }, "new coins, and the fees of the block"))
@@ -26,10 +27,12 @@ export function transactionCard(transaction, most, hasHeading = true) {
         make("span", { className: "amount" }, bloom(output.amount)),
         references(output.reference && [output.reference]),
       ]))),
-    record && make("div", { className: "record" }, `A record of the payer's signers: ${describeSigners(record)}`, listKeys(record, true)));
+    record && make("div", { className: "record" }, `Change of signers: ${describeSigners(record)}`, listKeys(record, true)));
 }
 
-export const recordOf = transaction => markOf(transaction) && readRecord(transaction.outputs);
+// Names a transaction that pays nobody else; undefined for a payment.
+export const kindOf = transaction =>
+  isCancellation(transaction) ? "Cancellation of an order" : isChangeOfSigners(transaction) ? "Change of signers" : undefined;
 
 // Leaves out the outputs of amount 0 that hold the reference of the output before them.
 function withoutTexts(outputs) {

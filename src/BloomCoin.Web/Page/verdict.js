@@ -78,8 +78,9 @@ function show() {
 /** Returns what an operator has to repair. */
 function listFaults() {
   const faults = known.health?.needs_operator ?? known.health?.reasons ?? [];
-  return faults.length > 0 || silence < LongestRecovery ? faults
-    : [`the node has not answered for more than ${LongestRecovery} s: check that it runs, and that this browser can reach it`];
+  if (faults.length > 0 || silence < LongestRecovery) return faults;
+  return [known.lost ? `for more than ${LongestRecovery} s, the node cannot read its state: check that a compute silo and the database run`
+    : `the node has not answered for more than ${LongestRecovery} s: check that it runs, and that this browser can reach it`];
 }
 
 /**
@@ -90,7 +91,11 @@ function listFaults() {
 function judge(needsOperator, isStale) {
   const { state, health, lost, isCutOff } = known, [gone] = namesOf("gone"), [silent] = namesOf("silent");
   const age = state ? `The figures are ${duration(silence)} old.` : "No figures have arrived yet.";
-  if (needsOperator) return { state: "operator", title: "Needs an operator", detail: isStale ? age : describeWork() };
+  if (needsOperator) {
+    const detail = isStale ? age : state?.pace?.state === "idle" ? "The red box says why." : describeWork();
+    return { state: "operator", title: "Needs an operator", detail };
+  }
+
   if (isCutOff) return { state: "recovering", title: "Reconnecting", detail: `The connection is lost, and this page keeps trying. ${age}` };
 
   const isLate = isStale || Boolean(health?.reasons.length);

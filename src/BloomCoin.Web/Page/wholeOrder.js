@@ -20,6 +20,7 @@ import { payeesOf, readTransaction } from "./outputs.js";
  * @property {string} nextId The first of their ids that has no claim.
  * @property {boolean} isClosed Whether one of these orders was cancelled before it had paid anybody. No further rest is paid then.
  * @property {boolean} [isBehind] Whether the node that knows no further claim says that it is not current.
+ * @property {import("./signers.js").Signers} [signers] Those that one of its transactions sets.
  * @property {Claim[]} claims
  * @property {Payment[]} payments
  * @property {(Payment | undefined)[]} rows What pays each row of the table; empty without a table.
@@ -98,9 +99,10 @@ async function readParts(payer, id, seen) {
  * @param {Claim} claim
  * @param {Order} [table]
  */
-async function addPayments({ payments, rows, strangers }, { txid, digest, block }, table) {
+async function addPayments(whole, { txid, digest, block }, table) {
   if (digest === Cancelled) return;
-  const transaction = await readTransaction(txid), payees = payeesOf(transaction);
+  const { payments, rows, strangers } = whole, transaction = await readTransaction(txid), payees = payeesOf(transaction);
+  whole.signers ??= transaction.new_signers;
   const unpaid = table?.payees.map((payee, at) => rows[at] ? "" : lineOf(payee)) ?? [];
   for (const output of transaction.outputs.filter(one => one.amount > 0)) {
     const at = unpaid.indexOf(lineOf(output)), payment = { ...output, txid, isFinal: isFinal(block) };

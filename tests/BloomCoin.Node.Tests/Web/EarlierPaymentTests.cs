@@ -22,31 +22,58 @@ public sealed class EarlierPaymentTests(ShopNode shop) : IDisposable
     }
 
     [Fact]
-    public async Task An_open_request_follows_what_is_paid_and_refunded_and_offers_only_the_rest()
+    public async Task An_open_request_follows_what_this_key_has_paid_and_calls_no_amount_due()
     {
         await shop.Pay(new Payee(_payer.Address, 30 * Coin), new Payee(_payee.Address, Coin));
         await using var phone = await shop.OpenPhone(_payer, Link(10, "INV-1"));
         await phone.Page.Locator("#confirm:enabled").WaitForAsync();
         await shop.Api.Pay(_payer, new Payee(_payee.Address, 4 * Coin, "INV-1"));
-        await phone.Says("Partly paid");
-        await phone.Shows(".verdict", "4 SHOP of 10 SHOP is paid");
+        await phone.Says("You have paid");
+        await phone.Shows(".verdict .sum", "4 SHOP");
         await Expect(phone.Page.Locator("#confirm")).ToHaveCountAsync(0);
         await phone.SaveBothSchemes("checkout-partly");
         await phone.AssertAccessible();
 
-        await using var laptop = await shop.OpenPhone(_payer, Link(10, "INV-1"));
-        await laptop.Page.Locator("#rest").ClickAsync();
-        await Expect(laptop.Page.Locator("#confirm")).ToHaveTextAsync("Pay 6 SHOP more");
-        await laptop.Confirm();
+        await shop.Pay(new Payee(_payee.Address, 6 * Coin, "INV-1"));   // a friend
+        await phone.Page.ReloadAsync();
+        await phone.Shows(".verdict", "others may have paid too");
+        await phone.HasMainButton("Done");
+        await Expect(phone.Page.Locator("#checkout")).Not.ToContainTextAsync("6 SHOP");
+
+        await shop.Api.Pay(_payer, new Payee(_payee.Address, 6 * Coin, "INV-1"));
         await phone.Says("You paid before");
         await Expect(phone.Page.Locator(".verdict .sum")).ToHaveTextAsync("10 SHOP");
 
         var history = await shop.Api.Get($"addresses/{_payee.Address}/history", ApiJson.Default.HistoryPage);
-        var sales = history.Transactions.SelectMany(row => row.Payments!).Where(payment => payment.Reference is not null);
+        var sales = history.Transactions.Where(row => row.Other == $"{_payer.Address}").SelectMany(row => row.Payments!);
         await shop.Api.Pay(_payee,
-            [.. sales.Select(sale => new Payee(_payer.Address, sale.Amount, $"Refund {sale.Output[..12]}{sale.Output[64..]}"))]);
+            [.. sales.Select(sale => new Payee(_payer.Address, sale.Amount - 306, $"Refund {sale.Output[..12]}{sale.Output[64..]}"))]);
         await phone.Says("Refunded");
+        await phone.Shows(".verdict", "9.99999388 SHOP of it was sent back");   // all, less the fees
+        await Expect(phone.Page.Locator("#checkout > button")).ToHaveTextAsync(["Pay this again"]);
         await phone.SaveBothSchemes("checkout-refunded");
+        await phone.Page.Locator("#done").ClickAsync();
+        await phone.Shows(".history tbody tr:first-child", "Refund ");
+        await Expect(phone.Page.Locator(".history tbody tr:first-child .refund")).ToHaveCountAsync(0);
+    }
+
+    [Fact]
+    public async Task A_stranger_cannot_make_the_checkout_forget_a_payment()
+    {
+        await shop.Pay(new Payee(_payer.Address, 30 * Coin));
+        await shop.Api.AwaitFinal(await shop.Api.Pay(_payer, new Payee(_payee.Address, 12 * Coin, "INV-42")));
+        await shop.Api.Flood(shop.TreasuryKey, _payer.Address, 1000);
+        await using var phone = await shop.OpenPhone(_payer, Link(12, "INV-42"));
+        await phone.Says("You paid before");
+        await phone.Visit(Link(12, "INV-43"));
+        await phone.HasMainButton("Pay 12 SHOP");
+
+        await phone.Page.RouteAsync("**/history?sent=true*", route => WalletSteps.Change(route, page => page["incomplete"] = true));
+        await phone.Page.ReloadAsync();
+        await phone.Shows("#reach", "you may have paid this before");
+        await phone.HasMainButton("Do not pay");
+        await phone.SaveBothSchemes("checkout-cut-short");
+        await phone.Page.UnrouteAllAsync(new() { Behavior = Microsoft.Playwright.UnrouteBehavior.IgnoreErrors });
     }
 
     [Fact]
@@ -62,6 +89,7 @@ public sealed class EarlierPaymentTests(ShopNode shop) : IDisposable
         await Expect(phone.Page.Locator("#amount")).ToHaveValueAsync("5");
         await phone.Page.Keyboard.PressAsync("Enter");
         await Expect(phone.Page.Locator("#confirm")).ToHaveTextAsync("Pay 5 SHOP more");
+        await phone.HasMainButton("Do not pay");
         await phone.SaveBothSchemes("checkout-more");
         await phone.Confirm();
         await till.Says("Paid");

@@ -71,6 +71,18 @@ public sealed class ExplorerTests(ExplorerNode explorer)
     }
 
     [Fact]
+    public async Task A_page_that_could_not_be_shown_appears_when_the_node_answers_again()
+    {
+        await using var browser = await Browser.Open(390, 720);
+        await browser.Page.RouteAsync("**/api/v1/blocks/7?*", route =>
+            route.FulfillAsync(new() { Status = 503, Body = """{"status": 503, "detail": "no compute silo runs"}""" }));
+        await browser.Page.GotoAsync(Browser.At(explorer.Node, "/block/7").AbsoluteUri);
+        await browser.Shows("#page h1", "This cannot be shown");
+        await browser.Page.UnrouteAllAsync();
+        await browser.Shows("#page h1", "Block 7");
+    }
+
+    [Fact]
     public async Task A_search_without_a_result_says_what_does_not_exist()
     {
         await using var browser = await Open("/");

@@ -1,9 +1,12 @@
 namespace BloomCoin.Node.Tests.Web;
 
-/// <summary>Runs the tests of pageRules.mjs: what the wallet's pages decide, without a browser.</summary>
+/// <summary>Runs pageRules.mjs and buttonSearch.mjs, which test what the wallet's pages decide, without a browser.</summary>
 [Trait("Needs", "Npm")]
 public sealed class PageRulesTests(ITestOutputHelper output)
 {
     [Fact]
     public Task The_pages_say_what_is_true_of_requests_tables_and_keys() => PageScripts.Run(output, "pageRules.mjs");
+
+    [Fact, Trait("Needs", "Time")]
+    public Task No_main_button_pays_more_than_was_asked() => PageScripts.Run(output, "buttonSearch.mjs");
 }

@@ -51,13 +51,24 @@ public sealed class PendingOrderTests : IAsyncLifetime
     }
 
     [Fact, Trait("Part", "Shipping")]   // the mempool replaces a transaction only after a minute
-    public async Task A_cancellation_replaces_a_payment_that_spends_the_only_coin()
+    public async Task A_cancellation_replaces_a_payment_that_spends_the_only_coin_and_a_reload_and_the_till_know_it()
     {
-        await using var phone = await Pay();
+        await using Browser till = await Browser.Open(390, 720), phone = await Open();
+        await till.Page.GotoAsync(Browser.At(_node, $"/till?address={_payee.Address}").AbsoluteUri);
+        await phone.Page.Locator("#to").WaitForAsync();
+        await phone.Visit($"/wallet#{await till.Charge("20", "")}");
+        await phone.Page.Locator("#confirm").ClickAsync();
+        await till.Shows(".verdict", "on its way");
         await phone.Page.Locator("#cancel-order").ClickAsync();
         await phone.Shows(".verdict", "The cancellation is sent");
+        await phone.Page.ReloadAsync();
+        await phone.Says("Cancelling…");
+        await Expect(phone.Page.Locator("#cancel-order")).ToHaveCountAsync(0);
+        await phone.SaveBothSchemes("checkout-reloaded");
         await using var sealer = await StartSealer();
         await phone.Says("Cancelled");
+        await till.Says("Payment undone");
+        await till.SaveBothSchemes("till-cancelled");
     }
 
     [Fact, Trait("Part", "Shipping")]

@@ -48,6 +48,39 @@ public sealed class ScriptedViewTests
         }
     }
 
+    [Fact]
+    public async Task Without_compute_silos_the_box_does_not_blame_the_browser_and_the_bars_move_away_from_now()
+    {
+        await using var browser = await Open(390, 844);
+        var page = browser.Page;
+        await Play(page, "healthy", 6);
+        Assert.InRange(await NewestBar(), 0.9, 1);
+        await Play(page, "failover", 95);
+        await Expect(page.Locator("#attention")).ToContainTextAsync("check that a compute silo and the database run");
+        Assert.InRange(await NewestBar(), 0.2, 0.4);
+        await browser.SaveBothSchemes("live-no-compute");
+
+        // Only bars are painted between the two lowest lines of the scale.
+        Task<double> NewestBar() => page.Locator("#rate-bars").EvaluateAsync<double>("""
+            canvas => canvas.getContext("2d").getImageData(0, 0.6 * canvas.height, canvas.width, 1).data
+              .findLastIndex(value => value > 0) / 4 / canvas.width
+            """);
+    }
+
+    [Fact]
+    public async Task On_a_phone_no_amount_of_a_block_is_cut_and_an_alarm_does_not_say_that_nothing_waits()
+    {
+        await using var browser = await Open(390, 844);
+        await browser.Page.EvaluateAsync("feed.isIdle = true");
+        await Play(browser.Page, "stalled", 2);
+        await Expect(browser.Page.Locator("#verdict-detail")).ToHaveTextAsync("The red box says why.");
+        Assert.Equal("[]", await Read(browser.Page, """
+            [...document.querySelectorAll("#blocks .amount")]
+              .filter(sum => sum.getBoundingClientRect().right > sum.closest("td").getBoundingClientRect().right).map(sum => sum.text)
+            """));
+        await browser.SaveBothSchemes("live-idle-alarm");
+    }
+
     [Theory, InlineData(true), InlineData(false)]
     public async Task A_lost_silo_stays_in_the_picture_whatever_else_is_wrong_until_it_is_back(bool wasSeen)
     {

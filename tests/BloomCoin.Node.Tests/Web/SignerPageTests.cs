@@ -3,6 +3,7 @@ using System.Text;
 using BloomCoin.Api;
 using BloomCoin.Chain;
 using BloomCoin.Keys;
+using BloomCoin.Node.Tests.Processes;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
 
@@ -58,15 +59,38 @@ public sealed class SignerPageTests(ShopNode shop) : IDisposable
         var key = file.Split('\n').Single(line => line.StartsWith("key ", StringComparison.Ordinal))[4..];
         await thief.Visit($"/address/{_payer.Address}");
         await thief.Shows("#signers", AddressText.Format(Hash256.Parse(key)));
-        await thief.Shows(".history tbody tr:nth-child(2) .purpose", "new signers: one key");
+        await thief.Shows(".history tbody tr:nth-child(2) .purpose", "change of signers: one key");
         await thief.SaveBothSchemes("address-signers");
         await thief.AssertAccessible();
         await thief.Page.Locator(".history tr:has(.purpose) a[href^=tx]").First.ClickAsync();
-        await thief.Shows("#page h1", "Record of signers");
+        await thief.Shows("#page h1", "Change of signers");
         await thief.Shows(".record", AddressText.Format(Hash256.Parse(key)));
         await thief.Shows("#signed-by", AddressText.Format(_payer.Address));
         await Expect(thief.Page.Locator($".flow bdi, .flow a[href^=address]:not([href='address/{_payer.Address}'])")).ToHaveCountAsync(0);
         await thief.SaveBothSchemes("payment-signers");
+
+        await thief.Visit($"/search?q={_payer.Address}+board");
+        await thief.Says("Change of signers");
+        await Expect(thief.Page.Locator("#order")).Not.ToContainTextAsync("SHOP");
+        await thief.SaveBothSchemes("search-signers");
+        var order = (await Bloom.Run(shop.Node, "order", $"{_payer.Address}", "board")).Line;
+        Assert.Matches("(?s)change of signers, final.*1 of 2 keys", order);
+        Assert.DoesNotContain("payee", order, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Of_two_browsers_that_replace_the_key_at_once_the_loser_says_so()
+    {
+        await shop.Pay(new Payee(_payer.Address, 30 * Coin));
+        await using Browser phone = await shop.OpenPhone(_payer, "/wallet"), laptop = await shop.OpenPhone(_payer, "/wallet");
+        await Task.WhenAll(Prepare(phone), Prepare(laptop));
+        await phone.Page.RouteAsync(WalletSteps.Submissions, route => route.AbortAsync());
+        await phone.Page.RunAndWaitForRequestAsync(() => phone.Page.Locator("#rekey-now").ClickAsync(), WalletSteps.Submissions);
+        await laptop.Page.Locator("#rekey-now").ClickAsync();
+        await laptop.Shows("#rekeyed", "Only the new key signs");
+        await phone.Shows("#rekeying", "Your new key has not become the signer");
+        await phone.Shows("#powerless", "the signers were changed in block");
+        await phone.SaveBothSchemes("wallet-rekey-lost");
     }
 
     [Fact]

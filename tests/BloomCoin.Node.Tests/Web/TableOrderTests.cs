@@ -76,10 +76,44 @@ public sealed class TableOrderTests(ShopNode shop) : IDisposable
         await Expect(phone.Page.Locator("#rest, #confirm")).ToHaveCountAsync(0);
         await phone.SaveBothSchemes("table-corrected");
         await phone.AssertAccessible();
-        await phone.Page.Locator("#close").ClickAsync();
-        await phone.Shows(".verdict", "This name is closed");
 
         static string Table(string[] rows) => string.Join('\n', ["name\taddress\tamount\treference", .. rows]);
+    }
+
+    [Fact]
+    public async Task A_closed_name_shows_no_differences_because_other_names_may_have_paid_them()
+    {
+        await using var phone = await Open();
+        using PrivateKey ben = PrivateKey.Generate(), cem = PrivateKey.Generate(), dan = PrivateKey.Generate();
+        var corrected = $"{_payee.Address}\t1\n{ben.Address}\t2.2\n{dan.Address}\t0.4";
+        var differences = $"{ben.Address}\t0.2\n{dan.Address}\t0.4";
+        await phone.EnterTable("Salaries Jan", $"{_payee.Address}\t1\n{ben.Address}\t2\n{cem.Address}\t3");
+        await phone.Confirm();
+        await phone.EnterTable("Salaries Jan", corrected);
+        await phone.Shows(".ticket", "0.60 SHOP to 2 payees, under this name");
+        await phone.SaveBothSchemes("table-differences");
+        await phone.Page.RouteAsync(WalletSteps.LookUps, route => WalletSteps.Change(route, funds => funds["fee_rate"] = 1));
+        await phone.Page.Locator("#close").ClickAsync();
+        await phone.Says("Close this name");
+        await phone.Shows(".ticket", "0.00000236 SHOP");
+        await Expect(phone.Page.Locator("#checkout")).Not.ToContainTextAsync("#rest");
+        Assert.Equal(24, await shop.BalanceOf(_payer.Address));
+        await phone.SaveBothSchemes("table-closing");
+        await phone.AssertAccessible();
+        await phone.Page.Locator("#close-now").ClickAsync();
+        await phone.Says("This name is closed");
+        await phone.Page.UnrouteAllAsync(new() { Behavior = Microsoft.Playwright.UnrouteBehavior.IgnoreErrors });
+        await phone.EnterTable("Salaries Jan, differences", differences);
+        await phone.Confirm();
+
+        await phone.EnterTable("Salaries Jan", corrected);
+        await phone.Says("This name is closed");
+        await phone.HasMainButton("Done");
+        await Expect(phone.Page.Locator(".payees .amount")).ToHaveTextAsync(["1 SHOP", "2 SHOP", "3 SHOP"]);
+        await Expect(phone.Page.Locator("#checkout")).Not.ToContainTextAsync("0.60");
+        await phone.SaveBothSchemes("table-closed");
+        await phone.EnterTable("Salaries Jan, once more", differences);
+        await phone.HasMainButton("Do not pay");
     }
 
     [Fact]

@@ -49,9 +49,36 @@ public sealed class UndecidedOrderTests(ShopNode shop) : IDisposable
         Assert.Equal(50, await shop.BalanceOf(_guest.Address));
         await using var explorer = await shop.OpenPhone(null, $"/address/{_guest.Address}");
         await explorer.Shows(".history .purpose", "cancellation of an order");
+        await explorer.Page.Locator(".history tr:has(.purpose) a[href^=block]").ClickAsync();
+        await explorer.Shows(".transaction:last-child h3", "Cancellation of an order");
+        await explorer.SaveBothSchemes("block-cancellation");
         await phone.Page.Locator("#retry").ClickAsync();
         await phone.Confirm();
         Assert.Equal(2, await shop.BalanceOf(_owner.Address));
+    }
+
+    [Fact]
+    public async Task The_reminder_of_a_payment_that_another_browser_has_made_meanwhile_leads_to_its_cancellation()
+    {
+        await using Browser phone = await Open("/wallet"), laptop = await shop.OpenPhone(_guest, "/wallet");
+        await phone.Page.RouteAsync(WalletSteps.Submissions, route => route.AbortAsync());
+        await phone.Order(_owner.Address, "5");
+        await phone.Confirm("No answer yet");
+        await phone.Visit("/wallet");
+        await phone.Page.UnrouteAllAsync();
+        await laptop.Order(_owner.Address, "5");
+        await laptop.Confirm();
+
+        await phone.Page.GetByText("Finish or cancel it").ClickAsync();
+        await phone.Shows("#earlier", "you paid 5 SHOP");
+        await phone.HasMainButton("Cancel the payment");
+        await Assertions.Expect(phone.Page.Locator("#checkout")).Not.ToContainTextAsync("once");
+        await phone.SaveBothSchemes("checkout-reminder");
+        await phone.Page.Locator("#cancel-order").ClickAsync();
+        await phone.Says("Cancelled");
+        await phone.HasMainButton("Done");
+        await phone.SaveBothSchemes("checkout-cancelled");
+        Assert.Equal(5, await shop.BalanceOf(_owner.Address));
     }
 
     [Fact]

@@ -21,6 +21,10 @@ internal static class WalletSteps
         Assert.Equal(browser.Page.ViewportSize!.Width, await browser.Page.EvaluateAsync<int>("document.documentElement.scrollWidth"));
     }
 
+    /// <summary>Waits until the screen has one main button, with a label.</summary>
+    public static Task HasMainButton(this Browser browser, string label) =>
+        Assertions.Expect(browser.Page.Locator(".terminal .primary:visible")).ToHaveTextAsync([label]);
+
     /// <summary>Makes a key, and saves it as the page demands. Returns the saved file.</summary>
     public static async Task<IDownload> MakeKey(this Browser browser)
     {

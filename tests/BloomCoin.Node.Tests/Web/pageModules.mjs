@@ -2,8 +2,9 @@
 // Loads the modules of the pages in Node.js, with globals that a test supplies.
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
+import process from "node:process";
 
-const folder = new URL("../../../src/BloomCoin.Web/Page/", import.meta.url), compiled = new Map();
+const folder = new URL(`${process.env.BLOOM_TEST_PAGES ?? "../../../src/BloomCoin.Web/Page"}/`, import.meta.url), compiled = new Map();
 
 /**
  * Returns the exports of a module. Each module becomes a function of the globals, so that every simulated tab has modules of its own.

@@ -16,10 +16,15 @@ class Scene {
   transactions = [];
   network = { changes: [] };
 
+  /** The rows that one request of the history passes over, and further fields of its answer. */
+  scanned = Infinity;
+  history = {};
+
   constructor() {
     const get = async path => this.#answer(new URL(path, "http://node/"));
     const loaded = { "api.js": { Reads: 1, get, getCurrent: async path => [await get(path)] } };
-    const files = ["claims", "earlier", "keyState", "marks", "orderState", "payment", "refunds", "standing", "tally", "wholeOrder"];
+    const files = ["claims", "earlier", "keyState", "marks", "offer", "orderState", "payment", "progress", "refunds", "standing", "tally",
+      "wholeOrder"];
     this.page = Object.assign({}, ...files.map(file => load(`${file}.js`, globals, loaded)));
   }
 
@@ -62,9 +67,11 @@ class Scene {
     }
 
     const limit = Number(searchParams.get("limit")), before = parseInt(searchParams.get("before") ?? height + 1);
-    const rows = this.historyOf(name).filter(row => row.height < before);
-    const next = rows.length > limit ? `addresses/${name}/history?limit=${limit}&before=${rows[limit - 1].height}:0` : undefined;
-    return { transactions: rows.slice(0, limit), indexed_height: height, next };
+    const rows = this.historyOf(name).filter(row => row.height < before), scanned = rows.slice(0, this.scanned);
+    const page = scanned.filter(row => row.sent > 0 || !searchParams.has("sent")).slice(0, limit);
+    const last = page.length === limit ? page.at(-1) : scanned.at(-1);
+    searchParams.set("before", `${last?.height}:0`);
+    return { transactions: page, next: last !== rows.at(-1) ? `addresses/${name}/history?${searchParams}` : undefined, ...this.history };
   }
 
   /** Returns what the checkout says of a request. */
@@ -72,6 +79,12 @@ class Scene {
     const { search, findEarlier, isCounted, sumRefunds, describeStanding } = this.page;
     const payments = findEarlier((await search(Me)).rows, order)[0].filter(one => !isCounted(order, one));
     return describeStanding(order, payments, await sumRefunds(Me, order, payments));
+  }
+
+  /** Returns the screen and the main button for an order. */
+  async offer(order, facts) {
+    const { rows, limit } = await this.page.search(Me), earlier = this.page.findEarlier(rows, order).flat();
+    return Object.values(this.page.chooseOffer(order, { earlier, isCutShort: limit !== undefined, ...facts })).join(" ");
   }
 
   /** Returns what the wallet says of a table under a name. */
@@ -106,10 +119,10 @@ const property = (name, runs, run) => test(name, async () => {
 });
 
 // Each payment for a request of 10 has its amount, and then those of its refunds.
-for (const [payments, headline, coins, rest] of [
-  [[[4]], "Partly paid", 4, 6], [[[4], [6]], "You paid before", 10], [[[5], [5]], "You paid before", 10], [[[12]], "You paid before", 12],
+for (const [payments, headline, coins] of [
+  [[[4]], "You have paid", 4], [[[4], [6]], "You paid before", 10], [[[5], [5]], "You paid before", 10], [[[12]], "You paid before", 12],
   [[[4, 4], [6, 6]], "Refunded", 10], [[[12, 2]], "You paid before", 10], [[[12, 2, 10]], "Refunded", 12], [[[4, 4]], "Refunded", 4],
-  [[[4, 4], [6]], "Partly refunded", 4, 4], [[[10, 10], [10]], "You paid before", 10],
+  [[[4, 4], [6]], "Refunded", 4], [[[10, 10], [10]], "You paid before", 10], [[[10, 9.75]], "Refunded", 9.75],
 ]) {
   scenario(`A request of 10 with ${JSON.stringify(payments)} says "${headline}"`, async scene => {
     scene.refund(scene.pay(Me, [row(Shop, 10, "INV-2")]), 10 * Coin);
@@ -120,18 +133,36 @@ for (const [payments, headline, coins, rest] of [
 
     const said = await scene.open(request(10));
     assert.deepEqual([said.headline, said.amount], [headline, BigInt(coins * Coin)]);
-    assert.equal(said.rest?.label, rest && `Pay the other ${rest} SHOP`);
-    assert.equal(said.rest?.isAdvised === true, headline === "Partly paid");
+    assert.equal(await scene.offer(request(10)), "standing leave");
   });
 }
 
-scenario("The rest of a request has the id of the till's code for it, and its own first half does not pay it", async (scene, page) => {
+scenario("A part of a request is this key's payment, and no amount is called due", async scene => {
+  scene.pay(Me, [invoice(4)]);
+  const { words, again } = await scene.open(request(10));
+  assert.match(words, /^You paid 4 SHOP on .* others may have paid too/);
+  assert.doesNotMatch(words + again, /6 SHOP|is paid/);
+});
+
+scenario("The till's code for the rest is asked although the first half is paid, but not by the main button", async (scene, page) => {
+  assert.equal(await scene.offer(request(10)), "ask pay");
+  const rest = page.counting(request(5), [{ txid: scene.pay(Me, [invoice(5)]) }]);
+  assert.equal(await scene.offer(rest), "ask leave");
   scene.pay(Me, [invoice(5)]);
-  const { order } = (await scene.open(request(10))).rest;
-  assert.deepEqual([order.id, order.outputs, await page.idOf(order)], [undefined, request(5).outputs, await page.idOf(request(5))]);
-  assert.equal((await scene.open(order)).amount, 0n);
-  scene.pay(Me, [invoice(5)]);
-  assert.equal((await scene.open(order)).headline, "You paid before");
+  assert.equal(await scene.offer(rest), "standing leave");
+});
+
+scenario("A payment that was begun is finished by the main button, unless the same is paid or sent besides", async scene => {
+  const order = { payees: [row(Shop, 5)] }, other = { payees: [row(Shop, 6)] };
+  assert.equal(await scene.offer(order, { isBegun: true, undecided: [other] }), "ask pay");
+  assert.equal(await scene.offer(order, { undecided: [order] }), "ask leave");
+  scene.pay(Me, order.payees);
+  assert.equal(await scene.offer(order, { isBegun: true }), "ask cancel");
+});
+
+scenario("A page that follows a cancellation offers no second one", async (_, { describeProgress }) => {
+  const { headline, mayCancel } = describeProgress("cancelling", {});
+  assert.deepEqual([headline, mayCancel], ["Cancelling…", false]);
 });
 
 scenario("A refund counts only if it is final, is the payee's, and names the payment's output", async scene => {
@@ -146,11 +177,11 @@ scenario("A new payment, a refund and a table offer no further payment", async (
   const paid = [{ txid: Old, amount: Coin, isFinal: true }], refund = { payees: [row(Shop, 2, "Refund 0123456789ab:1")] };
   const screens = [describeStanding(request(1), paid, 0n, { isNew: true }), describeStanding(refund, paid, 0n),
     describeStanding(tableOf([invoice(1)]), paid, 0n)];
-  assert.deepEqual(screens.map(({ headline, rest, again }) => [headline, rest ?? again]),
+  assert.deepEqual(screens.map(({ headline, again }) => [headline, again]),
     [["You paid", undefined], ["You refunded before", undefined], ["You paid before", undefined]]);
 });
 
-property("A request is called paid only if it is, and its rest leaves the payee exactly what was asked", 300, async (scene, below) => {
+property("A request is called paid only if the payee has kept what was asked", 300, async (scene, below) => {
   const asked = 1 + below(12);
   let kept = 0, isFinal = true;
   for (let count = 1 + below(4); count > 0; count--) {
@@ -160,20 +191,27 @@ property("A request is called paid only if it is, and its rest leaves the payee 
     [kept, isFinal] = [kept + paid - back, isFinal && !isPending];
   }
 
-  const { headline, rest } = await scene.open(request(asked));
-  assert.equal(headline === "You paid before", isFinal && kept >= asked);
-  assert.equal(headline === "Refunded", kept === 0);
-  assert.equal(rest && kept * Coin + sum(rest.order.outputs), kept > 0 && kept < asked ? asked * Coin : undefined);
-  if (!rest) return;
-  scene.pay(Me, rest.order.payees);
-  for (const order of [request(asked), rest.order]) assert.equal((await scene.open(order)).rest, undefined);
+  assert.equal((await scene.open(request(asked))).headline === "You paid before", isFinal && kept >= asked);
 });
 
-scenario("The search says how far back it has looked, unless it has read the whole history", async (scene, { search, timeOf }) => {
-  assert.equal((await search(Me)).limit, undefined);
-  for (let count = 0; count < 1050; count++) scene.pay(Shop, [row(Me, 1)]);
-  for (const { limit } of [await search(Me), await search(Me)]) assert.ok(limit.endsWith(`only back to ${timeOf({ time: Time })}.`));
+scenario("Payments of strangers do not push a payment out of the search", async scene => {
+  scene.pay(Me, [invoice(10)]);
+  for (let count = 0; count < 1050; count++) scene.pay(Thief, [row(Me, 1)]);
+  scene.scanned = 100;
+  assert.deepEqual([await scene.offer(request(10)), await scene.offer({ payees: [row(Anna, 1)] })], ["standing leave", "ask pay"]);
 });
+
+for (const [cause, cut] of Object.entries({
+  "the key has sent too much": scene => Array.from({ length: 1001 }, () => scene.pay(Me, [row(Anna, 1)])),
+  "the key has received too much": scene => Array.from({ length: 21 * (scene.scanned = 2) }, () => scene.pay(Thief, [row(Me, 1)])),
+  "the node's list is incomplete": scene => scene.history = { incomplete: true },
+  "the node is behind": scene => scene.history = { isBehind: true },
+})) {
+  scenario(`Paying is not the main button if ${cause}`, async scene => {
+    cut(scene);
+    assert.deepEqual([await scene.offer(request(10)), await scene.offer(request(10))], ["ask leave", "ask leave"]);
+  });
+}
 
 scenario("A new shop can take the fees of two sales from the second refund, which is then complete", async (scene, page) => {
   const [first, second] = [3, 5].map(coins => scene.pay(Shop, [row(Me, coins, `sale of ${coins}`)])), fee = 296;
@@ -214,7 +252,7 @@ scenario("A row with a corrected reference is paid, under its table's name and u
   const rows = [row(Anna, 100, "Jan A"), row(Ben, 200, "Jan B"), row(Cem, 300, "Jan C")];
   await scene.order("Sal 01", rows.with(2, row(Cem, 300, "Jna C")));
   const said = await scene.check("Sal 01", rows);
-  assert.deepEqual([said.headline, totalsOf(said), said.due, said.mayClose], ["Paid", { Paid: "600 SHOP to 3 payees" }, undefined, false]);
+  assert.deepEqual([said.headline, totalsOf(said), said.due, said.main], ["Paid", { Paid: "600 SHOP to 3 payees" }, undefined, "done"]);
   assert.equal(said.rows[2].state, "has got 300 SHOP under this name");
   assert.deepEqual(await scene.warnings([rows[2], row(Shop, 1)]), ["With another reference, you paid 300 SHOP", undefined]);
 });
@@ -225,21 +263,23 @@ scenario("A table under a new name marks each address that was paid, with its la
   assert.deepEqual(await scene.warnings([row(Anna, 11), row(Ben, 25)]), ["You paid 11 SHOP", "You paid 22 SHOP"]);
 });
 
-scenario("Changed amounts show their differences, and another name is advised only after the next rest is cancelled", async scene => {
+scenario("Changed amounts show their differences under this name, and none once the name is closed", async scene => {
   const rows = [row(Anna, 110), row(Ben, 190)];
   await scene.order("Sal", [row(Anna, 100), row(Ben, 200), row(Cem, 300)]);
   const said = await scene.check("Sal", rows);
-  assert.deepEqual([said.headline, said.mayClose, said.whole.nextId], ["Paid with other amounts", true, "Sal#rest1"]);
-  assert.match(said.words, /Close it first, which cancels Sal#rest1/);
-  assert.deepEqual(totalsOf(said),
-    { Paid: "600 SHOP to 3 payees", "Not paid": "10 SHOP to 1 payee", "Paid too much": "310 SHOP to 2 payees" });
+  assert.deepEqual([said.headline, said.main, said.whole.nextId], ["Paid with other amounts", "close", "Sal#rest1"]);
+  assert.doesNotMatch(said.words, /#rest|not paid/i);
+  assert.deepEqual(totalsOf(said), { Paid: "600 SHOP to 3 payees", "Less than asked": "10 SHOP to 1 payee, under this name",
+    "More than asked": "310 SHOP to 2 payees, under this name" });
   assert.deepEqual(said.rows.map(one => one.state.replace(" under this name", "")), ["has got 100 SHOP: 10 SHOP less than the table asks",
     "has got 200 SHOP: 10 SHOP more than the table asks", "has got 300 SHOP, but is not in this table"]);
 
   await scene.cancel("Sal#rest1", 0, { isFinal: false });
   assert.equal((await scene.check("Sal", rows)).headline, "Not final yet");
   scene.transactions.at(-1).block.confirmations.final = true;
-  assert.match((await scene.check("Sal", rows)).words, /is closed/);
+  const closed = await scene.check("Sal", rows);
+  assert.deepEqual([closed.headline, closed.main, totalsOf(closed)], ["This name is closed", "done", { Paid: "600 SHOP to 3 payees" }]);
+  assert.deepEqual(closed.rows.map(one => [one.amount / Coin, one.state]), [[100, "paid"], [200, "paid"], [300, "paid"]]);
   assert.equal((await scene.check("Sal")).headline, "Paid");
 });
 
@@ -258,8 +298,15 @@ scenario("A cancelled table has a rest until one is cancelled before it has begu
 
 scenario("A name that was cancelled before it paid anybody has no rest", async scene => {
   await scene.cancel("Sal");
-  const { headline, due, mayClose } = await scene.check("Sal", many);
-  assert.deepEqual([headline, due, mayClose], ["Cancelled", undefined, false]);
+  const { headline, due, main, rows } = await scene.check("Sal", many);
+  assert.deepEqual([headline, due, main, rows], ["Cancelled", undefined, "done", []]);
+});
+
+scenario("A change of signers is no payment", async scene => {
+  await scene.order("change", [{ address: Me, amount: 1 }]);
+  scene.transactions[0].new_signers = { threshold: 1, keys: [Next] };
+  const said = await scene.check("change");
+  assert.deepEqual([said.headline, totalsOf(said), said.rows], ["Change of signers", {}, []]);
 });
 
 scenario("An open order is not continued after a rest of it has paid", async scene => {
@@ -278,10 +325,11 @@ property("Whoever follows the page through corrections gives no address more tha
     for (const address of addresses) most.set(address, Math.max(most.get(address) ?? 0, to(address, rows)));
     const said = await scene.check("Sal", rows), missing = addresses.map(address => Math.max(0, to(address, rows) - to(address, paid())));
     const lack = missing.reduce((total, one) => total + one) / Coin;
-    if (step > 0) assert.equal(parseFloat(totalsOf(said)["Not paid"] ?? 0), lack);
-    assert.equal(said.headline === "Paid", addresses.every(address => to(address, rows) === to(address, paid())));
+    if (step > 0) assert.equal(parseFloat(totalsOf(said)["Less than asked"] ?? 0), said.whole.isClosed ? 0 : lack);
+    if (said.headline !== "This name is closed")
+      assert.equal(said.headline === "Paid", addresses.every(address => to(address, rows) === to(address, paid())));
     if (said.due) await scene.order(said.due.id, said.due.order.payees);
-    else if (said.mayClose && below(2)) await scene.cancel(said.whole.nextId);
+    else if (said.main === "close" && below(2)) await scene.cancel(said.whole.nextId);
     if (said.whole.isClosed) assert.equal(said.due, undefined);
     for (const address of addresses) assert.ok(to(address, paid()) <= most.get(address));
     rows = below(3) ? [...rows, draw()].reverse() : rows.with(below(rows.length), draw());
@@ -301,7 +349,7 @@ for (const [signersFrom, counts] of [[undefined, true], [23, true], [22, false]]
 
     const [paid, faked, late] = await Promise.all(["paid", "faked", "late"].map(id => scene.check(id, wage)));
     assert.deepEqual([paid, faked, late].map(one => one.whole.stage !== "unused"), [counts, counts, false]);
-    if (counts) assert.deepEqual([paid.headline, totalsOf(faked)["Not paid"]], ["Paid", "1 SHOP to 1 payee"]);
+    if (counts) assert.deepEqual([paid.headline, parseFloat(totalsOf(faked)["Less than asked"])], ["Paid", 1]);
   });
 }
 

@@ -8,6 +8,7 @@
     /** @type {"starting" | "healthy" | "slow" | "busy" | "failover" | "healed" | "stalled" | "unreachable"} */
     scene: "starting",
     hasLoss: false,
+    isIdle: false,
     blocksPerSecond: 5,
     paymentsPerSecond: 20,
   };
@@ -60,7 +61,7 @@
       sync: { running: false, height: top, header_height: top, peers: 2 }, contributors: 3,
       contributions: [{ origin: "miner:0" }, ...peers].map(one => ({ ...one, coherence: 0.98, share: 1 / 3 })),
       miners: [{ facts: { name: "miner:0", height: top + 1, coherence: 0.98, blocks: Math.floor(top / 3) }, phases }],
-      pace: { state: feed.scene === "stalled" ? "stalled" : "working" }, merged_at: "compute-2",
+      pace: { state: feed.isIdle ? "idle" : feed.scene === "stalled" ? "stalled" : "working" }, merged_at: "compute-2",
     });
   }
 
