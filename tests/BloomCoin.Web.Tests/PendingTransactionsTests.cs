@@ -29,6 +29,15 @@ public sealed class PendingTransactionsTests : IDisposable
 
     public void Dispose() => _pending.Dispose();
 
+    [Theory, InlineData(1, false), InlineData(PendingTransactions.MaxTransactions + 1, true)]
+    public async Task It_says_whether_the_mempool_has_more_than_it_reads(int count, bool isCut)
+    {
+        for (var number = 1; number <= count; number++)
+            _waiting.Add(Transaction.Create([new(new(Payer, (uint)number), default)], [new(1, Payee)]));
+        await _pending.Read(Cancellation);
+        Assert.Equal(isCut, _pending.IsCut);
+    }
+
     [Fact]
     public async Task All_requests_of_a_second_cost_the_node_one_query()
     {

@@ -13,7 +13,6 @@ internal static class AddressHistory
     private const int FewRows = 32, MostRows = 1000;
 
     /// <summary>The most rows that one request passes over in search of what an address has sent. No index has only those.</summary>
-    // Tests: SentHistoryTests.
     public const int MaxSearched = 5 * MostRows;
 
     /// <summary>Returns one page of the history of an address.</summary>

@@ -29,7 +29,7 @@ export async function show(name) {
         make("canvas", { id: "bloomed", role: "img", "aria-label": `Oscillators with a coherence of ${header.order_parameter.toFixed(2)}` }),
         make("p", { className: "reading" }, make("span", null, "coherence ", make("b", null, header.order_parameter.toFixed(3)))))),
     make("section", null, make("h2", null, block.transaction_count === 1 ? "1 transaction" : `${number(block.transaction_count)} transactions`),
-      header.height > 0 && make("p", { className: "note" }, "The first one pays the miner of the block. The others are payments."), list, more),
+      header.height > 0 && make("p", { className: "note" }, "The first one pays the miner of the block."), list, more),
   ]);
 
   new List(list, more, "transactions", "txid", transaction => transactionCard(transaction, MostSides)).update(block);

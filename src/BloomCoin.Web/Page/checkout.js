@@ -260,7 +260,7 @@ export class Checkout {
       const part = (/** @type {string} */ id) => ({ id, payer, order: { ...join([]), isTable: true, table }, amount: 0n, isSent: true });
       for (const id of whole.endedIds) forgetOrder(part(id));
       const complain = (/** @type {Error} */ failure) => problem.textContent = failure.message;
-      const close = () => this.#askToClose({ ...part(nextId), closes: true }, state.rows).catch(complain);
+      const close = () => this.#askToClose({ ...part(nextId), closes: true }, state.less).catch(complain);
       replace(this.element, [...showWhole(whole, state),
         state.main === "rest" && action("rest", "Continue with the other rows", () => ask()?.catch(complain), "primary"),
         state.main === "close" && action("close", "Close this name", close, "primary"),
@@ -277,16 +277,16 @@ export class Checkout {
   /**
    * Asks before the name of a table is closed.
    * @param {Wanted} wanted
-   * @param {import("./orderState.js").Row[]} rows
+   * @param {import("./orderState.js").Row[]} less
    */
-  async #askToClose(wanted, rows) {
+  async #askToClose(wanted, less = []) {
     const { payer } = wanted, table = tableOf(wanted), problem = fault(), order = { outputs: [{ address: payer, amount: 1 }] };
     const funds = await lookUp(payer, [], one => !quote(order, one, payer).isShort), cost = quote(order, funds, payer);
     const back = () => this.#showTable(table).catch(failure => problem.textContent = failure.message);
     this.close();
     this.#render(heading("Close this name"), ticket([["Name", quoted(table.id)], ["Fee", price(cost.fee)]]),
       sentence("A closed name pays nothing more, on any device. It then shows only what it has paid, so note these differences now."),
-      listPayees(rows.filter(row => row.isWarning)),
+      listPayees(less.map(row => ({ ...row, state: "less than the table asks, under this name" }))),
       this.#cancellingForm({ ...wanted, feeRate: funds.fee_rate }, "close-now", "Close the name",
         findKeyFault(this.#key, funds.signers) ?? cost.fault),
       action("back", "Back", back), problem);

@@ -16,6 +16,7 @@ import { counted, price } from "./values.js";
  * @property {string} words
  * @property {[string, string | false][]} totals
  * @property {Row[]} rows
+ * @property {Row[]} [less] For each address, by how much the name has paid less than the table asks.
  * @property {"rest" | "close" | "done"} main The main button. Closing cancels the next rest. None of them signs without asking.
  */
 
@@ -106,7 +107,7 @@ function describeAlone(whole, paidHeadline, hasOtherTable) {
     stage === "open" ? ["short", "Partly paid", "The rest can still be paid, with the same table and name, or be cancelled."]
     : stage === "complete" && !hasOtherTable ? ["sent", paidHeadline, "It is final."]
     : isClosed ? ["sent", "This name is closed", "It has paid the amounts below, and pays nothing more. Other names may have paid the "
-      + "same payees since. The history in the wallet has all your payments."]
+      + "same payees since. In the wallet, \"Save as a table\" lists all your payments."]
     : ["short", "Partly paid", "The rest was cancelled. With the same table and name, the wallet shows which rows this name has paid."]);
   return { tone, headline, words, totals: totalsOf(whole), rows: payments.map(one => ({ ...one, state: stateOf(one) })), main: "done" };
 }
@@ -122,7 +123,8 @@ function describeTable(whole, payees, paidHeadline) {
   const { stage, payments, rows, strangers, due } = whole, isChanged = strangers.length > 0;
   const accounts = isChanged ? compareByAddress(payees, payments) : [];
   const differences = (/** @type {bigint} */ sign) =>
-    accounts.map(({ asked, paid }) => ({ amount: sign * (asked - paid) })).filter(({ amount }) => amount > 0n);
+    accounts.map(({ address, note, asked, paid }) => ({ address, note, amount: Number(sign * (asked - paid)) }))
+      .filter(({ amount }) => amount > 0);
   const less = isChanged ? differences(1n) : payees.filter((_, at) => !rows[at]), more = differences(-1n);
   const partly = accounts.some(({ asked, paid }) => paid > 0n && paid !== asked) ? "Paid with other amounts" : "Partly paid";
   const mayClose = (stage === "complete" || stage === "ended") && less.length > 0 && !due;
@@ -152,6 +154,7 @@ function describeTable(whole, payees, paidHeadline) {
     words,
     totals: [...totalsOf(whole), ["Less than asked", difference(less)], ["More than asked", difference(more)]],
     rows: isChanged ? accounts.map(rowOf) : payees.map((payee, at) => ({ ...payee, state: stateOf(rows[at]), isWarning: !rows[at] })),
+    less,
     main: due ? "rest" : mayClose ? "close" : "done",
   };
 }

@@ -154,9 +154,11 @@ function showChange(steps, key, change, signers, onStored) {
       location.reload();
     } catch (failure) {
       if (await finishRekey(key).catch(() => false)) return location.reload();
-      if (failure instanceof NotPaid || !findBegun(key)) {
+      const hasLost = change.since !== undefined && !findBegun(key);
+      button.hidden = hasLost;
+      if (failure instanceof NotPaid || hasLost) {
         forgetRekey(key);
-        change.id = newId();
+        [change.id, change.since] = [newId(), undefined];
         onStored();
       }
 

@@ -96,6 +96,7 @@ public sealed class TableOrderTests(ShopNode shop) : IDisposable
         await phone.Page.Locator("#close").ClickAsync();
         await phone.Says("Close this name");
         await phone.Shows(".ticket", "0.00000236 SHOP");
+        await Expect(phone.Page.Locator(".payees .amount")).ToHaveTextAsync(["0.20 SHOP", "0.40 SHOP"]);
         await Expect(phone.Page.Locator("#checkout")).Not.ToContainTextAsync("#rest");
         Assert.Equal(24, await shop.BalanceOf(_payer.Address));
         await phone.SaveBothSchemes("table-closing");

@@ -157,14 +157,14 @@ internal sealed record PaySession(CommandContext Context, NodeApi Node, PrivateK
             return "these are all payees of this command" + (Options.PaysRest ? "" : $"; {Options.HowToPayAgain}");
         var shows = $"{Command("order", id)} shows who is paid";
         if (Differences.IsClosed(status))
-            return $"{shows}; this id is closed, and other ids may have paid the same payees since, as bloom history would show";
+            return $"{shows}; this id is closed, and other ids may have paid the same payees since: see bloom history --statement";
         if (payRest is not null) return payRest;
         if (!order.PaysAll && Rest.Compare(order.Payees, status.Paid).TrueForAll(one => one.Paid > one.Asked))
             return $"{shows}; under this id, no address has got less than this command asks";
 
         // A job that repeats --rest could pay the same rows, unless its next id is used up.
-        return $"{shows}; other ids may have paid the same payees, so check bloom history; if you still owe something, note it, "
-            + $"close this id with {Command("cancel", status.NextRest!)}, and if that ends with 0, pay it under a new --id";
+        return $"{shows}; other ids may have paid the same payees, so check bloom history --statement; if you still owe something, "
+            + $"note it, close this id with {Command("cancel", status.NextRest!)}, and if that ends with 0, pay it under a new --id";
     }
 
     private string Command(string verb, string id) => $"bloom {verb} {Quote(Options.KeyFile)} {Quote(id)}";
