@@ -21,6 +21,8 @@ public sealed class LostSilos(IClusterMembershipService membership, Func<SiloAdd
     internal const int Limit = 100;
 
     private readonly Lock _lock = new();
+
+    /// <summary>In the order in which the silos have left.</summary>
     private List<AbsentSilo> _absent = [];
 
     /// <summary>The active silos; null before the first snapshot.</summary>
@@ -71,9 +73,11 @@ public sealed class LostSilos(IClusterMembershipService membership, Func<SiloAdd
             Record(snapshot.Version.Value, snapshot.Members.Values);
     }
 
-    /// <summary>
-    /// A new silo takes the place of the absent one of its name, or else of a lost one of its role: a pod has a new name.
-    /// </summary>
+    /// <summary>Gives a new silo the place of the absent one of its name, or else of the last one of its role that has left.</summary>
+    /// <remarks>
+    /// A silo has a new name after each start by default. If a lost silo came first, the restart of another one would hide the loss. If a
+    /// stopped silo came first, the pod that replaces a lost one would take a place that an earlier rollout has left.
+    /// </remarks>
     private void Update()
     {
         foreach (var (address, silo) in _active ?? [])
@@ -81,13 +85,13 @@ public sealed class LostSilos(IClusterMembershipService membership, Func<SiloAdd
             silo.Roles ??= rolesOf(address);
             if (!silo.IsNew) continue;
             var place = _absent.Find(other => other.Name == silo.Name)
-                ?? _absent.Find(other => other.IsLost && silo.Roles?.HasFlag((SiloRoles)other.Roles) == true);
+                ?? _absent.FindLast(other => silo.Roles?.HasFlag((SiloRoles)other.Roles) == true);
             if (place is not null) _absent.Remove(place);
             silo.IsNew = place is null && silo.Roles is null;
         }
 
         var recent = _absent.Where(silo => time.GetUtcNow() - silo.Since < Lifetime);
-        _absent = [.. recent.GroupBy(silo => silo.IsLost).SelectMany(same => same.TakeLast(Limit))];
+        _absent = [.. recent.Except(_absent.GroupBy(silo => silo.IsLost).SelectMany(same => same.SkipLast(Limit)))];
     }
 
     private sealed class Member(string name)

@@ -50,7 +50,25 @@ public sealed class LostSilosTests : IDisposable
 
         After(6, "compute-pod", SiloStatus.Active);
         _areRolesLate = false;
-        Assert.Equal(["compute-3"], _lost.List());
+        Assert.Equal(["compute-2"], _lost.List());
+    }
+
+    [Fact]
+    public void A_restart_under_a_new_name_replaces_no_lost_silo_and_an_earlier_stop_hides_no_replacement()
+    {
+        After(3, "compute-3", SiloStatus.ShuttingDown);
+        After(2, "compute-2", SiloStatus.Dead);
+        After(4, "compute-4", SiloStatus.Active);
+        Assert.Empty(_lost.List());
+
+        After(4, "compute-4", SiloStatus.Dead);
+        foreach (var (former, next) in ((int, int)[])[(1, 5), (5, 6)])
+        {
+            After(former, $"compute-{former}", SiloStatus.ShuttingDown);
+            Assert.Equal(["compute-4"], After(next, $"compute-{next}", SiloStatus.Active));
+        }
+
+        Assert.Empty(After(7, "compute-7", SiloStatus.Active));
     }
 
     [Fact]
@@ -74,10 +92,9 @@ public sealed class LostSilosTests : IDisposable
     public void Many_stopped_silos_are_forgotten_before_a_lost_one()
     {
         After(2, "compute-2", SiloStatus.Dead);
-        foreach (var number in Enumerable.Range(4, 2 * LostSilos.Limit))
+        foreach (var status in (SiloStatus[])[SiloStatus.Active, SiloStatus.ShuttingDown])
         {
-            After(number, $"gateway-{number}", SiloStatus.Active);
-            After(number, $"gateway-{number}", SiloStatus.ShuttingDown);
+            foreach (var number in Enumerable.Range(4, 2 * LostSilos.Limit)) After(number, $"gateway-{number}", status);
         }
 
         Assert.Equal(["compute-2"], _lost.List());
