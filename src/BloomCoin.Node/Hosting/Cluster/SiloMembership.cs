@@ -23,6 +23,7 @@ internal static class SiloMembership
         silo.Services.AddSingleton<ILocalSiloDetails>(services => ActivatorUtilities.CreateInstance<SiloIdentity>(services, previous));
         silo.Services.AddSingleton(failure);
         silo.Services.AddSingleton<IFatalErrorHandler, SiloEnd>();
+        KeepGrainsWhenSilosLeave(silo);
     }
 
     /// <summary>Returns the newest generation of the silos that have used this silo's address and port; 0 if there was none.</summary>
@@ -66,6 +67,21 @@ internal static class SiloMembership
 
         // This also compares clocks. Probes find a silo that died while it joined.
         options.EvictWhenMaxJoinAttemptTimeExceeded = false;
+    }
+
+    /// <summary>Selects the grain directory that hands over or rebuilds the part of a silo that leaves.</summary>
+    /// <remarks>
+    /// Every silo holds a part of the directory. When a silo leaves, the default directory of Orleans 10 deactivates all grains that are
+    /// registered in its part, wherever they run. A stopping gateway would then make the chain load again. Tests: StoppedGatewayTests.
+    /// </remarks>
+    private static void KeepGrainsWhenSilosLeave(ISiloBuilder silo)
+    {
+#pragma warning disable ORLEANSEXP003 // It is the default of Orleans 11.
+        silo.AddDistributedGrainDirectory();
+#pragma warning restore ORLEANSEXP003
+
+        // A lease would delay the grains of a dead silo by about 20 s, in case that silo still runs. The database fences such a silo off.
+        silo.Configure<GrainDirectoryOptions>(options => options.RangeLeaseDuration = TimeSpan.Zero);
     }
 }
 
