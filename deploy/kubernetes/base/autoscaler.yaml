@@ -38,8 +38,9 @@ spec:
           type: AverageValue
           averageValue: "2500"
   behavior:
+    # A new pod compiles its code for up to two minutes. The window is longer, so that this processor time adds no further pods.
     scaleUp:
-      stabilizationWindowSeconds: 60
+      stabilizationWindowSeconds: 180
       policies:
         - type: Pods
           value: 2

@@ -6,6 +6,8 @@ metadata:
   labels:
     app.kubernetes.io/component: gateway
 spec:
+  # A new silo is slow until it has compiled its code. A rollout waits that long for each pod, so that the others are warm.
+  minReadySeconds: 90
   selector:
     matchLabels:
       app.kubernetes.io/part-of: bloomcoin

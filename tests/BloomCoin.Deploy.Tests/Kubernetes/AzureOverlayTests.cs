@@ -146,6 +146,18 @@ public sealed partial class AzureOverlayTests
         Assert.True(scaler.MaxReplicaCount * request >= 3 * 4);
     }
 
+    [Fact]   // a new silo compiles its code for a minute or two
+    public void A_rollout_lets_each_gateway_warm_up_and_a_warm_up_does_not_add_gateways()
+    {
+        Assert.InRange(Manifests.Single<V1Deployment>("gateway").Spec.MinReadySeconds ?? 0, 60, 120);
+        V2HorizontalPodAutoscalerBehavior[] scalers =
+        [
+            Manifests.Of<ScaledObject>().Single().Spec.Advanced!.HorizontalPodAutoscalerConfig!.Behavior!,
+            Overlay.Local.Manifests.Single<V2HorizontalPodAutoscaler>("gateway").Spec.Behavior,
+        ];
+        Assert.All(scalers, scaler => Assert.True(scaler.ScaleUp.StabilizationWindowSeconds > 120));
+    }
+
     /// <summary>By default, KEDA takes a missing metric for 0 and removes gateways.</summary>
     [Fact]
     public void The_autoscaler_removes_no_gateway_while_a_metric_is_missing() => Assert.All(

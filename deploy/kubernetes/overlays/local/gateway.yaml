@@ -4,6 +4,8 @@ kind: Deployment
 metadata:
   name: gateway
 spec:
+  # With one gateway, a rollout has no other one to keep warm.
+  minReadySeconds: 0
   template:
     spec:
       containers:
