@@ -68,16 +68,16 @@ read_offers() {
 
 # choose_sizes OFFERS PARAMETERS OWN: prints the parameters that must change for the cluster to fit. Those in OWN are the user's, and stay.
 # The other sizes have as many cores and as much memory, and processors for the same image. One family for all pools is tried first,
-# then every mix of the three with the most quota.
+# then every mix of the three with the most quota. Azure retires the series of a trial's database, so that one can get another tier.
 choose_sizes() {
     jq --compact-output --argjson wanted "$2" --argjson own "$3" "$rules"'
-        def similar: map(select(.name | test("^Standard_D4a?d?s_v[4-9]$"; "i")))
+        def similar($cores): map(select(.name | test("^Standard_D\($cores)a?d?s_v[4-9]$"; "i")))
             | sort_by((.name[-1:] | tonumber | if . < 5 then 20 - . else . end), .name);
         def pools($names; $sizes): [$names, $sizes] | transpose | map({ (.[0]): { size: .[1] } }) | add // {};
 
         . as { $quotas }
         | [$wanted | pool_names | select($own[.] == null)] as $open
-        | (.sizes | similar | map(select((is_refused | not) and ($wanted.size == "trial" or (zones | length) >= 3))
+        | (.sizes | similar(4) | map(select((is_refused | not) and ($wanted.size == "trial" or (zones | length) >= 3))
             | .family as $family | .free = ($quotas | named($family) | free) | select(.free > 0))) as $others
         | ($others | sort_by(-.free)[:3] | map(.name)) as $largest
         | { sizes: ($others + [.sizes | named($wanted[$wanted | pool_names].size) // empty]) } as $few
@@ -85,8 +85,10 @@ choose_sizes() {
         | def families: {}, ($others[].name as $size | pools($open; $open | map($size))),
             pools($open; $open | map($largest) | combinations);
           def upgrades: {}, (select($wanted.size == "trial" and $own.automaticUpgrades == null) | { automaticUpgrades: false });
-          def database: select($own.postgresSize == null and $wanted.postgresTier == "GeneralPurpose") | database_sizes("GeneralPurpose")
-            | select(named($wanted.postgresSize) == null) | { postgresSize: (similar[0].name // empty) };
+          def database: select($own.postgresSize == null and ($own.postgresTier // "GeneralPurpose") == "GeneralPurpose")
+            | select(database_sizes($wanted.postgresTier) | named($wanted.postgresSize) == null)
+            | database_sizes("GeneralPurpose") | similar(if $wanted.size == "trial" then 2 else 4 end)
+            | { postgresTier: "GeneralPurpose", postgresSize: (.[0].name // empty) };
         (first(upgrades as $upgrades | families + $upgrades | select(. as $change | $few | [node_obstacles($wanted * $change)] == []))
             // last(upgrades)) + (database // {})' <<<"$1"
 }

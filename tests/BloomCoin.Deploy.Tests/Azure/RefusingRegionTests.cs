@@ -144,11 +144,23 @@ public sealed class RefusingRegionTests : IDisposable
     }
 
     [Fact]
+    public async Task A_trial_gets_two_cores_of_another_tier_where_its_database_is_not_offered()
+    {
+        _cloud.Change("offers.json", """
+            .postgres[0].supportedServerEditions |= (del(.[0]) | .[0].supportedServerSkus += [{ name: "Standard_D2ds_v5" }])
+            """);
+
+        Assert.Contains("the cluster gets Standard_D2ds_v5, which can cost more", await _cloud.Succeed(Trial), StringComparison.Ordinal);
+
+        Assert.Equal(("GeneralPurpose", "Standard_D2ds_v5"), (_cloud.Parameter("postgresTier"), _cloud.Parameter("postgresSize")));
+    }
+
+    [Fact]
     public async Task A_trial_fits_the_ten_cores_of_a_new_subscription()
     {
         _cloud.Change("offers.json", ".quotas[] += { currentValue: 0, limit: 10 }");
 
-        Assert.Contains("will not upgrade Kubernetes", await _cloud.Succeed(Trial), StringComparison.Ordinal);
+        Assert.Contains("regular upgrades of Kubernetes are off", await _cloud.Succeed(Trial), StringComparison.Ordinal);
 
         Assert.Equal("false", _cloud.Parameter("automaticUpgrades"));
         Assert.Equal("""{"size":"Standard_D4as_v5","min":2,"max":2}""", _cloud.Parameter("systemPool"));
