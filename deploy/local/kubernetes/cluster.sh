@@ -14,7 +14,7 @@ choose_cluster() {
         kubectl=(kubectl --context "$context" --namespace bloomcoin)
     else
         folder="$root/data/kubernetes/kind" kind_name="$own"
-        kubectl=(kubectl --kubeconfig "$folder/kubeconfig" --context "kind-$own" --namespace bloomcoin)
+        kubectl=(kubectl --context "kind-$own" --kubeconfig "$folder/kubeconfig" --namespace bloomcoin)
     fi
 }
 
@@ -163,9 +163,8 @@ start_cluster() {
     SECONDS=0 has_started=true
     say "starting PostgreSQL and the silos"
     start_silos
+    await "the chain has begun" "$root/deploy/kubernetes/begin" "$folder/network" "${kubectl[@]:1}"
     open_tunnel deployment/compute
-    # A pod cannot reach the file that permits the first start.
-    BLOOM_NODE="$node" await "the chain has begun" bloom network begin "$folder/network/network.json"
     pay "$node" "$folder/network/treasury.key"
     say "a payment is final, $SECONDS s after the start"
 }

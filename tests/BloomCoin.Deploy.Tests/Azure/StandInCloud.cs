@@ -1,4 +1,5 @@
 using System.Text.Json;
+using BloomCoin.Deploy.Tests.Kubernetes;
 using BloomCoin.Testing;
 using BloomCoin.Testing.Processes;
 
@@ -25,6 +26,7 @@ internal sealed class StandInCloud : IDisposable
         foreach (var program in Programs) File.CreateSymbolicLink(PathOf($"bin/{program}"), script);
 
         File.Copy(Path.Combine(Path.GetDirectoryName(script)!, "offers.json"), PathOf("offers.json"));
+        this["rendered.yaml"] = Overlay.Aks.Text;
 
         // Exactly the outputs that the template has.
         var outputs = File.ReadLines(Path.Combine(Bicep.Folder, "main.bicep"))

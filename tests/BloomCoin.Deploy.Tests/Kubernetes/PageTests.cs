@@ -52,30 +52,7 @@ public sealed class PageTests
 
                 break;
             case ["deploy/kubernetes/begin", var network]:
-                using (var copy = Overlay.CopyWithNetworks())
-                {
-                    copy.Write("kubectl", """
-                        #!/bin/sh
-                        case "$*" in
-                            *port-forward*) echo "Forwarding from 127.0.0.1:4711 -> 8080" && exec sleep 600 ;;
-                            *"get secret bloomcoin-secrets"*dashboard-token*) echo secret ;;
-                            *) echo "$*" ;;
-                        esac
-                        """);
-                    copy.Write("bloom", "#!/bin/sh\necho \"$BLOOM_NODE $BLOOM_TOKEN $*\"\n");
-                    GuidePage.Run("chmod", ["+x", copy.Path("kubectl"), copy.Path("bloom")]);
-
-                    var calls = GuidePage.Run("env",
-                    [
-                        $"PATH={copy.Root}:{Environment.GetEnvironmentVariable("PATH")}", $"BLOOM={copy.Path("bloom")}",
-                        RepositoryFile.Path("deploy/kubernetes/begin"), copy.Path(network), "--context", "shop",
-                    ]);
-
-                    Assert.Contains("--context shop --namespace bloomcoin rollout status deployment/gateway", calls, StringComparison.Ordinal);
-                    Assert.Contains($"127.0.0.1:4711 secret network begin {copy.Path(network)}/network.json", calls, StringComparison.Ordinal);
-                    Assert.Empty(Parse(["network", "begin", "network.json"]));
-                }
-
+                Begin(network);
                 break;
             case ["deploy/kubernetes/make-passwords", var network]:
                 using (var copy = Overlay.CopyWithNetworks())
@@ -222,6 +199,37 @@ public sealed class PageTests
         Assert.Equal(
             ["read", "read"],
             new Manifests(rendered).Silos.Select(silo => silo.Silo.Env.Single(one => one.Name == "Bloom__Cluster__ClientRights").Value));
+    }
+
+    /// <summary>Runs the script against the stand-in, whose cluster has the overlay of the network's folder.</summary>
+    private static void Begin(string network)
+    {
+        using var copy = Overlay.CopyWithNetworks();
+        var manifests = Overlay.Named(network.Split('/')[^2]).Text;
+        if (network.StartsWith(Aks, StringComparison.Ordinal))
+        {
+            // The driver for Key Vault creates this Secret.
+            var name = Overlay.Aks.Manifests.Single<SecretProviderClass>("bloomcoin").Spec.SecretObjects
+                .Single(secret => secret.Data.Any(entry => entry.Key == "dashboard-token")).SecretName;
+            manifests += $"---\napiVersion: v1\nkind: Secret\nmetadata:\n  name: {name}\ndata:\n  dashboard-token: dmF1bHQ=\n";
+            copy.Write($"{network}/token", "vault");
+        }
+
+        copy.Write("manifests.yaml", manifests);
+        copy.Write("namespace", "bloomcoin");
+        var standIn = RepositoryFile.Path("tests", "BloomCoin.Deploy.Tests", "Kubernetes", "stand-in");
+        foreach (var program in (string[])["kubectl", "dev"]) File.CreateSymbolicLink(copy.Path(program), standIn);
+
+        GuidePage.Run("env",
+        [
+            $"PATH={copy.Root}:{Environment.GetEnvironmentVariable("PATH")}", $"CLUSTER={copy.Root}", "BLOOM=",
+            "bash", "deploy/kubernetes/begin", network, "--context", "shop",
+        ], copy.Root);
+
+        var calls = File.ReadAllLines(copy.Path("calls"));
+        Assert.All(calls[..^1], call => Assert.StartsWith("kubectl --context shop --namespace bloomcoin ", call));
+        Assert.Equal($"dev bloom network begin {network}/network.json", calls[^1]);
+        Assert.Empty(Parse(["network", "begin", "network.json"]));
     }
 
     private static void AssertCreated(string job) => Assert.Contains($" create job {job} --from ", GuidePage.Kubernetes.Text);

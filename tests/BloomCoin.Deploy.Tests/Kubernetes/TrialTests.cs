@@ -42,10 +42,10 @@ public sealed class TrialTests : IDisposable
 
         var lines = await Run(0, "");
 
-        Assert.Contains($"kubectl {kubeconfig} --context kind-bloomcoin --namespace bloomcoin port-forward deployment/compute 8080", lines);
+        Assert.Contains($"kubectl --context kind-bloomcoin {kubeconfig} --namespace bloomcoin port-forward deployment/compute 8080", lines);
         Assert.Contains("http://127.0.0.1:8080/dashboard", lines);
         Assert.Contains($"kind create cluster --name bloomcoin {kubeconfig}", Calls);
-        Assert.All(ClusterCalls, call => Assert.StartsWith($"kubectl {kubeconfig} --context kind-bloomcoin ", call));
+        Assert.All(ClusterCalls, call => Assert.StartsWith($"kubectl --context kind-bloomcoin {kubeconfig} ", call));
         Assert.Matches("network new .* --coins 1000000 --min-block-time 200ms", Read("calls"));
         Assert.Matches("(?m)^dev bloom pay .* 1$", Read("calls"));
         Assert.Single(Calls, IsBegin);
