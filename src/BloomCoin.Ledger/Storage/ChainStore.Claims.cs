@@ -27,6 +27,8 @@ internal abstract partial class ChainStore
     public abstract Task<StoredInputs> ReadInputs(
         IReadOnlyList<OutPoint> outputs, IReadOnlyList<UInt128> names, CancellationToken cancellation = default);
 
+    public abstract Task<StoredFunds?> ReadFunds(IReadOnlyList<PayerNames> payers, int count, CancellationToken cancellation = default);
+
     public async Task<IReadOnlyList<TransactionPlace?>> ReadClaims(
         IReadOnlyList<PayerClaim> claims, CancellationToken cancellation = default)
     {
@@ -45,6 +47,11 @@ internal abstract partial class ChainStore
 
     public async Task<IReadOnlyList<StoredClaim>> FindClaimants(IReadOnlyList<PayerClaim> claims, CancellationToken cancellation = default)
     {
+        if (claims.Count == 0) return [];
+        if (await Read(db => FindInHistory(db, claims), cancellation) is { } known && !known.Contains(null))
+            return [.. known.OfType<StoredClaim>()];
+
+        // Only the blocks say which transaction is at a place that the history lacks.
         while ((await ReadClaims(claims, cancellation)).Any(place => place is not null))
         {
             // The places are read again, because a reorganisation can have put other transactions there.
@@ -57,6 +64,16 @@ internal abstract partial class ChainStore
 
     /// <summary>Returns the first place of each claim; null if the table does not reach the tip.</summary>
     protected abstract Task<IReadOnlyList<TransactionPlace?>?> FindClaims(StoreSession db, IReadOnlyList<PayerClaim> claims);
+
+    /// <summary>
+    /// Returns the transactions of those claims that the best chain has, without reading a block. An entry is null if the history lacks
+    /// its transaction. The result is null unless the claims and the history reach the tip.
+    /// </summary>
+    protected abstract Task<IReadOnlyList<StoredClaim?>?> FindInHistory(StoreSession db, IReadOnlyList<PayerClaim> claims);
+
+    /// <summary>Returns a transaction's claim, from the address of its first output; null unless that is a mark with the name.</summary>
+    protected static StoredClaim? ClaimOf(UInt128 name, ReadOnlySpan<byte> mark, Hash256 txid, int height, Hash256 block) =>
+        Mark.ReadHalf(mark) == name ? new StoredClaim(new Mark(name, Mark.ReadHalf(mark[Mark.HalfLength..])), txid, height, block) : null;
 
     /// <summary>Adds the claims of blocks whose outputs are stored, if <c>tip.claimed</c> is the last of them.</summary>
     protected abstract Task WriteClaims(StoreSession db, IReadOnlyList<ClaimRow> claims, Hash256 last);

@@ -29,7 +29,15 @@ public interface ICoinStore
     Task<IReadOnlyList<TransactionPlace?>> ReadClaims(IReadOnlyList<PayerClaim> claims, CancellationToken cancellation = default);
 
     /// <summary>Returns the transactions that <see cref="ReadClaims"/> finds, in any order.</summary>
+    /// <remarks>Reads their blocks only while the history is incomplete.</remarks>
     Task<IReadOnlyList<StoredClaim>> FindClaimants(IReadOnlyList<PayerClaim> claims, CancellationToken cancellation = default);
+
+    /// <summary>Reads the tip, and the largest outputs and the claims of payers, from one snapshot.</summary>
+    /// <param name="payers">At least one payer.</param>
+    /// <param name="count">The most outputs of each.</param>
+    /// <param name="cancellation">Ends the query.</param>
+    /// <returns>Null while the store is empty, or while its claims do not reach the tip.</returns>
+    Task<StoredFunds?> ReadFunds(IReadOnlyList<PayerNames> payers, int count, CancellationToken cancellation = default);
 
     /// <summary>
     /// Returns the last record of signers up to a height, for each address that has one. <see cref="SignerLookUp"/> says which of them

@@ -40,5 +40,29 @@ public abstract partial class ChainStoreRules
         await AssertNoSpareClaims();
     }
 
+    [Fact]
+    public async Task Funds_are_not_read_while_the_claims_lag_behind_the_tip()
+    {
+        Assert.Null(await Coins.ReadFunds([new(default, [1])], 1));
+        await Fill(TestChain.New(5));
+        await Execute("UPDATE tip SET claimed = (SELECT hash FROM header WHERE height = 3)");
+        Assert.Null(await Coins.ReadFunds([new(default, [1])], 1));
+    }
+
+    [Theory, InlineData("UPDATE body SET bytes = substr(bytes, 1, 1)"), InlineData("DELETE FROM {0}")]
+    [InlineData("UPDATE {0} SET position = 1000 - position; UPDATE {0} SET position = 1001 - position")]
+    public async Task Claimants_are_found_without_their_blocks_or_else_without_the_history(string change)
+    {
+        var chain = TestChain.New(60, seed: 5);
+        await Fill(chain);
+        var coins = CoinModel.Of(chain);
+        var claims = chain.SelectMany(block => block.Transactions).Where(one => Mark.Of(one) is not null)
+            .Select(one => new PayerClaim(coins[one.Inputs[0].Spends].Coin.Address, Mark.Of(one)!.Value.Name)).Distinct().ToList();
+        var before = (await Coins.FindClaimants(claims)).ToHashSet();
+        Assert.InRange(before.Count, 2, claims.Count);
+        await Execute(change.Replace("{0}", History, StringComparison.Ordinal));
+        Assert.Equal(before, [.. await Coins.FindClaimants(claims)]);
+    }
+
     private async Task AssertNoSpareClaims() => Assert.Equal(0, (await _storage.Audit.TakeCensus(CancellationToken.None)).SpareClaims);
 }

@@ -87,6 +87,31 @@ internal static class CoinModel
         Assert.Equal(first.Values.Select(one => one.Found).ToHashSet(), [.. await store.FindClaimants(asked)]);
         foreach (var name in asked.Select(claim => claim.Name).Distinct().Take(20))
             Assert.True((await store.ReadInputs([], [name])).MayBeClaimed || first.Keys.All(claim => claim.Name != name));
+        if (chain.Count > 0) await CheckFunds(store, TestChain.Tip(chain[^1]), [.. asked.Take(40)], first.ContainsKey);
+    }
+
+    /// <summary>Asks for an unknown payer, and for the payer of each claim with no name, with that one, and with one more.</summary>
+    private static async Task CheckFunds(ICoinStore store, ChainTip tip, PayerClaim[] claims, Predicate<PayerClaim> isClaimed)
+    {
+        const int Count = 3;
+        PayerNames[] payers =
+        [
+            new(tip.Hash, [1]),
+            .. claims.SelectMany(one => (PayerNames[])[new(one.Payer, []), new(one.Payer, [one.Name]), new(one.Payer, [1, one.Name])]),
+        ];
+        await store.ReadClaims([new(tip.Hash, 1)]);   // completes the table
+        var funds = await store.ReadFunds(payers, Count);
+        Assert.Equal((tip, payers.Length), (funds!.Tip, funds.Payers.Length));
+        Assert.Equal(
+            payers.Select(one => one.Names.Any(name => isClaimed(new(one.Payer, name)))), funds.Payers.Select(one => one.HasClaim));
+        foreach (var same in payers.Zip(funds.Payers).GroupBy(one => one.First.Payer, one => one.Second))
+        {
+            var amounts = (await store.ReadLargest(same.Key, after: null, Count)).Select(coin => coin.Amount);
+            var coins = await store.ReadCoins([.. same.First().Largest.Select(coin => coin.Output)]);
+            Assert.All(same, one => Assert.Equal(amounts, one.Largest.Select(coin => coin.Amount)));
+            Assert.Equal(
+                same.First().Largest.Select(one => (StoredCoin?)new(new(one.Amount, same.Key, one.Height, one.IsCoinbase), null)), coins);
+        }
     }
 
     /// <summary>

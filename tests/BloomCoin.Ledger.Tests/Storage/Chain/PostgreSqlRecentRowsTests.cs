@@ -116,6 +116,7 @@ public sealed class PostgreSqlRecentRowsTests(PostgreSqlServer server) : IAsyncL
         {
             await store.ReadBalance(payer);
             await store.ReadLargest(payer, after: null, 999);
+            await store.ReadFunds([new(payer, [Name])], 65);
             await store.FindClaimants([new(payer, Name)]);
             await store.ReadCoins([Input]);
             await store.ReadInputs([Input], [Name]);

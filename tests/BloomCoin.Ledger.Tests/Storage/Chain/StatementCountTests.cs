@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using BloomCoin.Chain;
 using BloomCoin.Testing;
 using Npgsql;
 
@@ -46,6 +47,21 @@ public sealed class StatementCountTests(PostgreSqlServer server)
         var write = new FinalityWrite("{}", 19, fence.Tip, [.. chain[1..].Select(ChainStoreRules.CommitsOf)]);
         Assert.Equal(1, await Count(connectionString, async () => Assert.Equal(19, await storage.Votes.Save(fence, write))));
         Assert.Equal((19, 7), (await storage.Votes.ReadFinalHeight(), (await storage.Votes.FindCommits(7))?.Ballot.Height));
+    }
+
+    [Fact]
+    public async Task The_funds_of_many_payers_are_one_question_and_so_are_the_transactions_of_many_claims()
+    {
+        var connectionString = await server.CreateDatabase();
+        await using var storage = await ChainStorage.OpenPostgreSql(connectionString);
+        var chain = TestChain.New(60, seed: 5);
+        Assert.True(await storage.Chain.Append(null, chain));
+        var coins = CoinModel.Of(chain);
+        var claims = chain.SelectMany(block => block.Transactions).Where(one => Mark.Of(one) is not null)
+            .Select(one => new PayerClaim(coins[one.Inputs[0].Spends].Coin.Address, Mark.Of(one)!.Value.Name)).ToList();
+        var payers = claims.ConvertAll(claim => new PayerNames(claim.Payer, [claim.Name]));
+        Assert.Equal(1, await Count(connectionString, async () => Assert.NotEmpty((await storage.Coins.ReadFunds(payers, 10))!.Payers)));
+        Assert.Equal(1, await Count(connectionString, async () => Assert.NotEmpty(await storage.Coins.FindClaimants(claims))));
     }
 
     internal static async Task<int> Count(string connectionString, Func<Task> work)

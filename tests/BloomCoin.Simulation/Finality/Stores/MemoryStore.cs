@@ -195,6 +195,8 @@ internal class MemoryStore(Database database) : IChainStore, ICoinStore, IVoteSt
     Task<IReadOnlyList<StoredClaim>> ICoinStore.FindClaimants(IReadOnlyList<PayerClaim> claims, CancellationToken cancellation) =>
         throw Unused();
 
+    Task<StoredFunds?> ICoinStore.ReadFunds(IReadOnlyList<PayerNames> payers, int count, CancellationToken cancellation) => throw Unused();
+
     Task<AddressBalance> ICoinStore.ReadBalance(Hash256 address, CancellationToken cancellation) => throw Unused();
 
     Task<IReadOnlyList<Unspent>> ICoinStore.ReadUnspent(Hash256 address, OutPoint? after, int count, CancellationToken cancellation) =>
