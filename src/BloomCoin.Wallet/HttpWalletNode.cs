@@ -23,7 +23,12 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
 
     public async Task<(string Name, string Genesis)> GetNetwork(CancellationToken cancellation)
     {
-        var network = await ReadNetwork(cancellation);
+        if (_reader.Network.Identity is not { } network)
+        {
+            var facts = await ReadNetwork(cancellation);
+            _reader.Network.Identity = network = new(facts.Name, facts.Genesis, facts.Symbol);
+        }
+
         Symbol = network.Symbol;
         return (network.Name, network.Genesis);
     }

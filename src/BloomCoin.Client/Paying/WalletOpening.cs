@@ -38,13 +38,13 @@ public static class WalletOpening
 /// <summary>Answers a wallet as the HTTP API would, and turns the failures of the client into those of that API.</summary>
 internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
 {
-    private volatile bool _mayPay;
+    private readonly KnownToWallets _known = KnownToWallets.Of(node);
 
     public string? Symbol { get; private set; }
 
     public async Task<(string Name, string Genesis)> GetNetwork(CancellationToken cancellation)
     {
-        var identity = await Translate(node.Chain.GetIdentity(cancellation));
+        var identity = await Translate(_known.GetIdentity(cancellation));
         Symbol = identity.Symbol;
         return (identity.Network, identity.Genesis.ToString());
     }
@@ -59,12 +59,7 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
         return new(funds);
     }
 
-    /// <remarks>An empty batch needs the same right as a payment, and changes nothing.</remarks>
-    public async Task CheckRightToPay(CancellationToken cancellation)
-    {
-        if (!_mayPay) await WithRightToPay(node.Transactions.Submit(TransactionBatch.Of([]), cancellation));
-        _mayPay = true;
-    }
+    public Task CheckRightToPay(CancellationToken cancellation) => WithRightToPay(_known.CheckRightToPay(cancellation));
 
     public async Task<NodeAnswer<Hash256>> Submit(Transaction transaction, CancellationToken cancellation)
     {
@@ -205,7 +200,7 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
         }
         catch (UnauthorizedAccessException refusal)
         {
-            _mayPay = false;
+            _known.DropRightToPay();
             throw new NodeException(refusal.Message, refusal) { Status = HttpStatusCode.Forbidden };
         }
     }
