@@ -21,7 +21,8 @@ public sealed class OverloadWaitsTests
         // A caller that gives up first cannot tell whether its request was carried out.
         var caller = Math.Min(CitedNumber.ValueOf("WebExtensions.RequestTimeout"), new BloomClientOptions().ResponseTimeout.TotalSeconds);
         AssertBelow(caller, "PaymentGate.LongestWait", "SubmitQueue.TurnTimeout");
-        AssertBelow(caller, "ReadLimiter.LongestWait", "ClientQueries.LongestWait");
+        AssertBelow(caller, "ClientQueries.LongestWait");
+        AssertBelow(CitedNumber.ValueOf("ClientQueries.LongestWait"), "FundsLine.LongestWait", "ReadLimiter.LongestWait");
         AssertBelow(caller, "ReadLimiter.LongestWait", "ReaderQueue.LongestWait");
         AssertBelow(caller, "IFinalTransactions.MaxSeconds", "ReadLimiter.LongestWait");
     }

@@ -6,6 +6,7 @@ using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Testing;
 using BloomCoin.Web.Api;
+using BloomCoin.Web.Reading;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
 
@@ -44,7 +45,7 @@ public sealed class PaymentGateTests : ITransactionsClient, IAsyncLifetime
         Assert.InRange(_node.Log.Count(), 1, 4);   // one for each minute
 
         var single = Post(isBatch: false, CancellationToken.None);
-        await Eventually.True("the payment has reached the mempool", () => _submitted == PaymentGate.Places + 1);
+        await Eventually.True("the payment has reached the mempool", () => _submitted == PaymentGate.BatchPlaces + 1);
         Answer();
         Assert.All(await Task.WhenAll([single, .. admitted]), answer => Assert.Equal(HttpStatusCode.OK, answer.StatusCode));
     }
@@ -61,6 +62,27 @@ public sealed class PaymentGateTests : ITransactionsClient, IAsyncLifetime
         Answer();
         using var answer = await Post(isBatch: false, CancellationToken.None);
         Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
+    }
+
+    [Fact]
+    public async Task Fewer_new_orders_begin_while_a_single_payment_waits_for_a_place()
+    {
+        var line = _node.Services.GetRequiredService<ReadLimiter>().Funds;
+        List<Task> posts = [.. await FillPlaces(isBatch: false, CancellationToken.None), Post(isBatch: false, CancellationToken.None)];
+        await Eventually.True("the payment waits", async () => await CountPassing() == FundsLine.PlacesBehindPayments / 2);
+        Answer();
+        await Task.WhenAll(posts);
+        Assert.Equal(FundsLine.PlacesPerCaller, await CountPassing());
+
+        async Task<int> CountPassing()
+        {
+            using var leave = new CancellationTokenSource();
+            var lookUps = Enumerable.Range(0, FundsLine.Places).Select(_ => line.Enter("service", leave.Token).AsTask()).ToList();
+            await leave.CancelAsync();
+            var passed = lookUps.FindAll(one => one.IsCompletedSuccessfully);
+            foreach (var place in await Task.WhenAll(passed)) place!.Dispose();
+            return passed.Count;
+        }
     }
 
     [Fact]
@@ -86,7 +108,7 @@ public sealed class PaymentGateTests : ITransactionsClient, IAsyncLifetime
     [Fact]
     public async Task Senders_whose_bodies_never_arrive_hold_no_place()
     {
-        var slow = Enumerable.Range(0, PaymentGate.Places).Select(_ => new TcpClient()).ToList();
+        var slow = Enumerable.Range(0, PaymentGate.SinglePlaces).Select(_ => new TcpClient()).ToList();
         try
         {
             foreach (var sender in slow)
@@ -113,12 +135,14 @@ public sealed class PaymentGateTests : ITransactionsClient, IAsyncLifetime
         return _report.Task.WaitAsync(cancellation);
     }
 
+    private static int PlacesOf(bool isBatch) => isBatch ? PaymentGate.BatchPlaces : PaymentGate.SinglePlaces;
+
     private void Answer() => _report.TrySetResult(new SubmitReport([new(default(Hash256), SubmitOutcome.Accepted, 0, "")]));
 
     private async Task<List<Task<HttpResponseMessage>>> FillPlaces(bool isBatch, CancellationToken cancellation)
     {
-        var requests = Enumerable.Range(0, PaymentGate.Places).Select(_ => Post(isBatch, cancellation)).ToList();
-        await Eventually.True("all places are taken", () => _submitted == PaymentGate.Places);
+        var requests = Enumerable.Range(0, PlacesOf(isBatch)).Select(_ => Post(isBatch, cancellation)).ToList();
+        await Eventually.True("all places are taken", () => _submitted == requests.Count);
         return requests;
     }
 
@@ -128,7 +152,7 @@ public sealed class PaymentGateTests : ITransactionsClient, IAsyncLifetime
         await Eventually.True("the requests are answered", () =>
         {
             ((FakeTimeProvider)_node.Services.GetRequiredService<TimeProvider>()).Advance(PaymentGate.LongestWait / 3);
-            Assert.Equal(PaymentGate.Places, _submitted);
+            Assert.Equal(PlacesOf(isBatch), _submitted);
             return answers.IsCompleted;
         });
         Assert.All(await answers, answer =>

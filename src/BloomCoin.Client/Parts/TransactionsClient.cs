@@ -21,10 +21,11 @@ public interface ITransactionsClient
 /// <inheritdoc cref="ITransactionsClient"/>
 /// <remarks>
 /// The node must receive a whole call before it can refuse it. So an application's further payments wait here, and are dropped if their
-/// caller leaves. The HTTP API limits its requests itself.
+/// caller leaves. The HTTP API limits its requests itself, and its silo gathers them.
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "A semaphore whose wait handle is never used holds no resource.")]
-internal sealed class TransactionsClient(IGrainFactory grains, NodeCalls calls) : ITransactionsClient
+internal sealed class TransactionsClient(IGrainFactory grains, NodeCalls calls, IGatheredSubmissions? gathered = null)
+    : ITransactionsClient
 {
     /// <summary>The most calls in flight with one transaction, and with more.</summary>
     public const int MaxSingles = 128, MaxBatches = 16;
@@ -35,7 +36,8 @@ internal sealed class TransactionsClient(IGrainFactory grains, NodeCalls calls) 
 
     public Task<SubmitReport> Submit(TransactionBatch transactions, CancellationToken cancellation = default)
     {
-        if (calls.IsInSilo) return calls.Retry(() => Mempool.Submit(transactions, source: null), cancellation);
+        if (calls.IsInSilo)
+            return calls.Retry(() => gathered?.Submit(transactions, cancellation) ?? Mempool.Submit(transactions, null), cancellation);
         var report = SubmitInTurn(transactions, cancellation);
         report.Ignore();   // it may fail after its caller has left
         return report.WaitAsync(cancellation);

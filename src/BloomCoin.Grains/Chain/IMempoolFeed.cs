@@ -3,7 +3,7 @@ using BloomCoin.Chain;
 
 namespace BloomCoin.Grains.Chain;
 
-/// <summary>What other grains ask of the Mempool grain. Key: 0.</summary>
+/// <summary>What other grains and the services of silos ask of the Mempool grain. Key: 0.</summary>
 [Alias("mempool.feed.v1"), SilosOnly]
 internal interface IMempoolFeed : IGrainWithIntegerKey
 {
@@ -22,4 +22,12 @@ internal interface IMempoolFeed : IGrainWithIntegerKey
     /// <summary>Returns the pending transactions that claim some of these names for a payer.</summary>
     [Alias("claims")]
     Task<FoundClaim[]> FindClaims(Hash256 payer, UInt128[] names);
+
+    /// <inheritdoc cref="Ledger.Pool.Mempool.LookUp"/>
+    [Alias("look-up")]
+    Task<PendingPayer?[]> LookUp(int height, PayerQuestion[] questions);
+
+    /// <inheritdoc cref="Ledger.Pool.Mempool.SubmitSingles"/>
+    [Alias("singles")]
+    Task<SubmitReport> SubmitSingles(TransactionBatch transactions);
 }

@@ -90,6 +90,8 @@ internal sealed class MempoolGrain : Grain, IMempoolGrain, IMempoolFeed, IMempoo
 
     public Task<SubmitReport> Submit(TransactionBatch transactions, Guid? source) => _mempool.Submit(transactions, source);
 
+    public Task<SubmitReport> SubmitSingles(TransactionBatch transactions) => _mempool.SubmitSingles(transactions);
+
     public Task<byte[]> FindUnknown(byte[] txids) => _mempool.FindUnknown(txids);
 
     public Task<TransactionAnswer> Find(byte[] txids, int maxBytes) => _mempool.Find(txids, maxBytes);
@@ -103,6 +105,8 @@ internal sealed class MempoolGrain : Grain, IMempoolGrain, IMempoolFeed, IMempoo
     public Task<PendingFunds> GetFunds(Hash256 address, OutPoint[] outputs) => _mempool.GetFunds(address, outputs);
 
     public Task<FoundClaim[]> FindClaims(Hash256 payer, UInt128[] names) => _mempool.FindClaims(payer, names);
+
+    public Task<PendingPayer?[]> LookUp(int height, PayerQuestion[] questions) => _mempool.LookUp(height, questions);
 
     public Task<byte[]> GetInventory(int count) => _mempool.GetInventory(count);
 

@@ -3,8 +3,10 @@ using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Chain.Rules;
 using BloomCoin.Grains.Chain;
+using BloomCoin.Grains.Orders;
 using BloomCoin.Grains.Waiting;
 using BloomCoin.Keys;
+using BloomCoin.Ledger.Pool;
 using BloomCoin.Ledger.Storage;
 using Orleans.Concurrency;
 using Orleans.Dashboard;
@@ -28,9 +30,6 @@ internal sealed class LedgerGrain(
 
     /// <summary>How often the funds are read if a new block arrives each time.</summary>
     private const int MaxReads = 5;
-
-    /// <summary>How long the mempool may take to follow a new block. It usually takes milliseconds.</summary>
-    private static readonly TimeSpan FollowTimeout = TimeSpan.FromSeconds(1);
 
     public Task Invoke(IIncomingGrainCallContext context) => context is { MethodName: nameof(WaitUntilFinal), SourceId: { } client }
         ? waits.Run(client, context.Invoke)
@@ -128,7 +127,7 @@ internal sealed class LedgerGrain(
             // During a sync or a rebuild, the mempool may not catch up. The outputs are right in any case, and the sums only miss the
             // transactions of the newest blocks.
             if (isConsistent || reads == MaxReads) return funds;
-            await GrainFactory.GetGrain<IMempoolFeed>(0).FollowStore().WaitAsync(FollowTimeout, time)
+            await GrainFactory.GetGrain<IMempoolFeed>(0).FollowStore().WaitAsync(Mempool.FollowTimeout, time)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         }
     }
@@ -153,42 +152,24 @@ internal sealed class LedgerGrain(
     {
         var mempool = GrainFactory.GetGrain<IMempoolGrain>(0);
         var balance = await Ask(QueryTimeout, end => coins.ReadBalance(address, end));
-        var height = balance.Tip?.Height ?? 0;
-        var (outputs, spent, isConsistent) = (new List<AvailableOutput>(), 0ul, true);
+        var (sum, isConsistent) = (new FundsSum(balance), true);
         PendingFunds pending;
         IReadOnlyList<Unspent> page = [];
         do
         {
             var last = page.Count == 0 ? null : page[^1];
             page = await Ask(QueryTimeout, end => coins.ReadLargest(address, last, Payment.MaxInputs, end));
-            var mature = page.Where(one => !one.IsCoinbase || height + 1 - one.Height >= Constants.CoinbaseMaturity).ToArray();
+            var mature = sum.SelectMature(page);
             pending = await mempool.GetFunds(address, Array.ConvertAll(mature, one => one.Output));
             isConsistent &= pending.Tip == balance.Tip?.Hash;
-            for (var i = 0; i < mature.Length; i++)
-            {
-                if (pending.Spent[i]) spent += mature[i].Amount;
-                else outputs.Add(new AvailableOutput(mature[i].Output, mature[i].Amount, IsPending: false));
-            }
+            sum.Add(mature, pending);
         }
-        while (page.Count == Payment.MaxInputs && outputs.Count < Payment.MaxInputs);
+        while (page.Count == Payment.MaxInputs && sum.Count < Payment.MaxInputs);
 
-        // The store has a block a moment before the mempool, so the pages can be newer than both the balance and the mempool. A sum of all
-        // outputs counts each once even then. Other sums hold only if the tip has not moved.
-        var all = outputs.Concat(pending.Available).DistinctBy(output => output.Output).ToList();
+        // The store has a block a moment before the mempool. Only the sum of all outputs holds even if the tip has moved.
         var hasAll = page.Count < Payment.MaxInputs;
         if (!hasAll || pending.Waiting > 0) isConsistent = isConsistent && (await chain.ReadTip())?.Hash == balance.Tip?.Hash;
-        var confirmed = balance.Total - balance.Immature;
-        var available = hasAll ? Sum(all) : confirmed - UInt128.Min(confirmed, spent) + Sum(pending.Available);
-        var largest = all.OrderByDescending(output => output.Amount).Take(Payment.MaxInputs);
-        var funds = new AvailableFunds(height, ulong.CreateSaturating(available), balance.Immature, pending.Waiting, [.. largest])
-        {
-            FeeRate = parameters.Definition?.FeeRateAt(height + 1),
-            Signers = await Ask(QueryTimeout, end => balances.FindSigners(address, balance.Tip, end)),
-            CanSetSigners = parameters.Rules.HasSigners(height + 1),
-            PendingSigners = pending.Signers,
-        };
-        return (funds, isConsistent);
-
-        static UInt128 Sum(IEnumerable<AvailableOutput> some) => some.Aggregate(UInt128.Zero, (sum, output) => sum + output.Amount);
+        var signers = await Ask(QueryTimeout, end => balances.FindSigners(address, balance.Tip, end));
+        return (sum.ToFunds(pending, hasAll, signers, parameters), isConsistent);
     }
 }

@@ -113,22 +113,11 @@ internal sealed partial class Mempool : IDisposable
             ? "the mempool is saturated: more payments wait than two blocks can take, and the highest fee rates go first"
             : null;
 
-    public async Task<SubmitReport> Submit(TransactionBatch transactions, Guid? source)
-    {
-        var call = new Submission(transactions, source);
-        if (call.Transactions.Count > MaxBatch)
-            throw new ArgumentException($"{call.Transactions.Count} transactions were submitted in one call; the limit is {MaxBatch}", nameof(transactions));
+    public Task<SubmitReport> Submit(TransactionBatch transactions, Guid? source) => Submit(new Submission(transactions, source));
 
-        try
-        {
-            return await _waiting.Wait(call);
-        }
-        catch (LimitExceededException)
-        {
-            _metrics.Dropped(call);
-            throw;
-        }
-    }
+    /// <summary>Submits the payments of several clients, each of which has sent one. They wait as single payments do.</summary>
+    public Task<SubmitReport> SubmitSingles(TransactionBatch transactions) =>
+        Submit(new Submission(transactions, source: null) { HasSingles = true });
 
     public async Task<byte[]> FindUnknown(byte[] txids)
     {
@@ -159,13 +148,6 @@ internal sealed partial class Mempool : IDisposable
         return new TransactionAnswer(TransactionBatch.Of(found), answered, Hash256.Join([.. missing]));
     }
 
-    public async Task<bool[]> FindSpent(OutPoint[] outputs)
-    {
-        if (outputs.Length > MaxBatch) throw new ArgumentException($"{outputs.Length} outputs were requested; the limit is {MaxBatch}", nameof(outputs));
-        await _loaded.Task;
-        return Array.ConvertAll(outputs, output => _pool.FindSpender(output) is not null);
-    }
-
     public async Task<byte[]> GetInventory(int count)
     {
         await _loaded.Task;
@@ -191,28 +173,6 @@ internal sealed partial class Mempool : IDisposable
         return new BlockSelection(tip.Hash, fees, TransactionBatch.Of(chosen.Select(one => one.Transaction.Bytes))) { Trace = _traces.OfBlock(chosen) };
     });
 
-    public async Task<PendingFunds> GetFunds(Hash256 address, OutPoint[] outputs)
-    {
-        var spent = await FindSpent(outputs);
-        var (available, waiting) = _pool.FindUnspent(address);
-        return new PendingFunds(
-            _poolTip?.Hash, spent, [.. available.Select(one => new AvailableOutput(one.Output, one.Amount, IsPending: true))], waiting)
-        {
-            Signers = _pool.FindChanger(address) is { } changer ? SignerRecord.Read(changer.Transaction) : null,
-        };
-    }
-
-    /// <summary>Returns the pending transactions that claim these names for a payer.</summary>
-    public async Task<FoundClaim[]> FindClaims(Hash256 payer, UInt128[] names)
-    {
-        await _loaded.Task;
-        return
-        [
-            .. names.Select(name => _pool.FindClaimant(new PayerClaim(payer, name))).OfType<PooledTransaction>().Select(held =>
-                new FoundClaim(held.Claim!.Name, Mark.Of(held.Transaction)!.Value.Digest, held.Id) { Fee = held.Fee }),
-        ];
-    }
-
     public async Task<Hash256[]> FindPaying(Hash256 address)
     {
         await _loaded.Task;
@@ -224,6 +184,22 @@ internal sealed partial class Mempool : IDisposable
         if (txids.Length > MaxBatch) throw new ArgumentException($"{txids.Length} txids were requested; the limit is {MaxBatch}", nameof(txids));
         await _loaded.Task;
         return Array.ConvertAll(txids, _pool.IsContested);
+    }
+
+    private async Task<SubmitReport> Submit(Submission call)
+    {
+        if (call.Transactions.Count > MaxBatch)
+            throw new ArgumentException($"{call.Transactions.Count} transactions were submitted in one call; the limit is {MaxBatch}");
+
+        try
+        {
+            return await _waiting.Wait(call);
+        }
+        catch (LimitExceededException)
+        {
+            _metrics.Dropped(call);
+            throw;
+        }
     }
 
     /// <summary>Runs work that changes the pool, or needs it at the current tip, while no other such work runs.</summary>

@@ -76,7 +76,7 @@ internal sealed class SubmitQueue(TimeProvider time, Func<long?> getRoom, Action
     /// <exception cref="LimitExceededException">Too many transactions wait, or the call has waited too long. None of its transactions was judged.</exception>
     public async Task<SubmitReport> Wait(Submission call)
     {
-        var line = call.Source is not null ? _peers : call.Transactions.Count > 1 ? _batches : _singles;
+        var line = call.Source is not null ? _peers : call.Transactions.Count > 1 && !call.HasSingles ? _batches : _singles;
         if (IsEmpty) _busySince = time.GetTimestamp();
         if (!line.TryAdd(call)) throw Busy($"{line.Transactions} transactions wait already");
         var (start, judged) = (time.GetTimestamp(), Judged());
@@ -194,6 +194,9 @@ internal sealed class Submission(TransactionBatch transactions, Guid? source)
     public int Bytes => transactions.Blob.Length;
 
     public Guid? Source => source;
+
+    /// <summary>True if a gateway has gathered the transactions from clients that have each sent one.</summary>
+    public bool HasSingles { get; init; }
 
     /// <inheritdoc cref="TransactionNews.Senders"/>
     public Dictionary<Hash256, Hash256>? Senders => source is null ? null : transactions.Senders;

@@ -28,7 +28,7 @@ internal static class AddressRoutes
         api.MapGet("/addresses/{address}/available", GetAvailable).WithName("getAvailable").WithSummary("Returns what an address can pay with now").WithTags("Addresses")
             .WithDescription("A payment can spend all outputs of the answer together, the change of pending payments included. "
                 + "With `names`, the answer also has their claims, and says what an order must spend or that it must wait.")
-            .ForPayments();
+            .ForFunds();
         api.MapGet("/addresses/{address}/claims", FindClaims).WithName("findClaims").WithTags("Addresses")
             .WithSummary("Returns the transactions that claim names for a payer")
             .WithDescription("Finds pending transactions and those on the best chain. A name without a claim has no entry.")
@@ -51,15 +51,18 @@ internal static class AddressRoutes
     }
 
     private static async Task<Results<Ok<AvailableFacts>, ProblemHttpResult>> GetAvailable(
-        HttpContext http, IBloomClient node,
+        HttpContext http, IBloomClient node, [FromServices] IGatheredLookUps? gathered,
         [Description("An Ed25519 public key, 64 hexadecimal digits.")] string address,
         [Description(NamesText)] string? names, CancellationToken cancellation)
     {
         if (!AddressText.TryParse(address, out var owner, out var fault)) return Problem.Malformed($"{address} {fault}");
         if (http.IsNodeClosed && !http.Has(Right.Pay)) http.Response.Headers[MayPayHeader] = "no";
-        if (names is null) return TypedResults.Ok(AvailableFacts.Of(owner.ToString(), await node.Ledger.GetAvailable(owner, cancellation)));
-        if (ParseNames(names) is not { } wanted) return WrongNames();
-        return TypedResults.Ok(AvailableFacts.Of(owner.ToString(), await node.Ledger.GetOrderFunds(owner, wanted, cancellation)));
+        if ((names is null ? [] : ParseNames(names)) is not { } wanted) return WrongNames();
+        var order = gathered is null ? null : await gathered.TryRead(owner, wanted, cancellation);
+        if (order is null) await ReadGate.TakeLongerWay(http);
+        return TypedResults.Ok(names is null
+            ? AvailableFacts.Of(owner.ToString(), order?.Funds ?? await node.Ledger.GetAvailable(owner, cancellation))
+            : AvailableFacts.Of(owner.ToString(), order ?? await node.Ledger.GetOrderFunds(owner, wanted, cancellation)));
     }
 
     private static async Task<Results<Ok<ClaimsFacts>, ProblemHttpResult>> FindClaims(

@@ -1,19 +1,21 @@
 using System.Threading.RateLimiting;
+using BloomCoin.Web.Reading;
 
 namespace BloomCoin.Web.Api;
 
 /// <summary>Limits the submissions of payments that are in progress. Further ones wait briefly, and are then refused.</summary>
 /// <remarks>
 /// Without a limit, all requests share the processor until none ends before its caller has left. Single payments and batches have a limiter
-/// each, so that a bulk sender keeps no till waiting. A refusal throws no exception, which would cost more than the payment.
+/// each, so that a bulk sender keeps no till waiting. A refusal throws no exception, which would cost more than the payment. While a
+/// single payment waits, the <see cref="FundsLine"/> lets fewer new orders begin.
 /// </remarks>
-internal sealed class PaymentGate(NodeProblems problems, TimeProvider time) : IMiddleware, IDisposable
+internal sealed class PaymentGate(ReadLimiter reads, NodeProblems problems, TimeProvider time) : IMiddleware, IDisposable
 {
-    /// <summary>The places of one kind of request, and the places for which requests can wait. A small request takes one.</summary>
-    public const int Places = 64, MaxWaiting = 1024;
+    /// <summary>The places of each kind of request, and the places for which requests can wait. A small request takes one.</summary>
+    public const int SinglePlaces = 256, BatchPlaces = 64, MaxWaiting = 1024;
 
     /// <summary>A long batch takes several places, but leaves room for three others.</summary>
-    private const int BytesPerPlace = 4096, MostPlaces = Places / 4;
+    private const int BytesPerPlace = 4096, MostPlaces = BatchPlaces / 4;
 
     /// <summary>The longest wait for a place. It leaves time to answer a client that gives up after a second.</summary>
     public static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(300);
@@ -21,7 +23,7 @@ internal sealed class PaymentGate(NodeProblems problems, TimeProvider time) : IM
     /// <summary>The further delay of a refusal. Clients that repeat at once would otherwise fill the processor with refusals.</summary>
     public static readonly TimeSpan RefusalDelay = TimeSpan.FromMilliseconds(400);
 
-    private readonly ConcurrencyLimiter _singles = NewLimiter(), _batches = NewLimiter();
+    private readonly ConcurrencyLimiter _singles = NewLimiter(SinglePlaces), _batches = NewLimiter(BatchPlaces);
 
     /// <summary>Drops a submission whose caller has left. Must come before the middleware that adds time limits to the request.</summary>
     /// <remarks>
@@ -51,7 +53,7 @@ internal sealed class PaymentGate(NodeProblems problems, TimeProvider time) : IM
         _batches.Dispose();
     }
 
-    private static ConcurrencyLimiter NewLimiter() => new(new() { PermitLimit = Places, QueueLimit = MaxWaiting });
+    private static ConcurrencyLimiter NewLimiter(int places) => new(new() { PermitLimit = places, QueueLimit = MaxWaiting });
 
     private async Task Admit(HttpContext context, RequestDelegate next, Caller caller)
     {
@@ -69,7 +71,7 @@ internal sealed class PaymentGate(NodeProblems problems, TimeProvider time) : IM
         using var timeout = new CancellationTokenSource(LongestWait, time);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(left, timeout.Token);
         var waiting = limiter.AcquireAsync(places, end.Token).AsTask();
-        await ((Task)waiting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await (limiter == _singles ? reads.Funds.GiveWayTo(waiting) : waiting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!waiting.IsCanceled && await waiting is { IsAcquired: true } lease) return lease;
         await Task.Delay(RefusalDelay, time, left).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return null;

@@ -4,13 +4,16 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace BloomCoin.Web.Api;
 
-/// <summary>Runs each request that reads as a long read of the <see cref="ReadLimiter"/>, unless its route is declared short.</summary>
+/// <summary>
+/// Runs each request that reads as a long read of the <see cref="ReadLimiter"/>, unless its route is declared short. A look-up of funds
+/// waits in the <see cref="FundsLine"/> instead.
+/// </summary>
 internal sealed class ReadGate(ReadLimiter limiter, NodeProblems problems) : IMiddleware
 {
     public Task InvokeAsync(HttpContext context, RequestDelegate next) =>
-        RouteCost.Of(context) is var cost && cost != RouteCost.Short
-            ? Read(context, next, isForPayment: cost == RouteCost.Payment)
-            : next(context);
+        RouteCost.Of(context) is var cost && cost == RouteCost.Short ? next(context)
+        : cost == RouteCost.Funds ? LookUpFunds(context, next)
+        : Read(context, next, isForPayment: cost == RouteCost.Payment);
 
     /// <summary>Admits the replay of a stream. The stream has begun, so the replay waits instead of being refused.</summary>
     public async Task<IReplay> AdmitReplay(HttpContext context, CancellationToken cancellation)
@@ -31,28 +34,46 @@ internal sealed class ReadGate(ReadLimiter limiter, NodeProblems problems) : IMi
         return await work();
     }
 
+    /// <summary>Makes the rest of a look-up of funds a long read, because it takes the longer way.</summary>
+    /// <exception cref="LimitExceededException">The read was refused.</exception>
+    public static async Task TakeLongerWay(HttpContext context)
+    {
+        if (!await context.Features.GetRequiredFeature<LongRequest>().TryBegin()) throw new LimitExceededException(ReadLimiter.Refusal);
+    }
+
     private async Task Read(HttpContext context, RequestDelegate next, bool isForPayment)
     {
-        using var read = await limiter.Admit(new Caller(context), isForPayment, context.Abort, context.RequestAborted);
-        if (read is null)
+        await using var read = new LongRequest(context, limiter, new Caller(context), isForPayment);
+        if (!await read.TryBegin())
         {
             await problems.RefuseBusy(context, ReadLimiter.Refusal);
             return;
         }
 
-        await read.Run(context.RequestAborted);
-        var server = context.Features.GetRequiredFeature<IHttpResponseBodyFeature>();
-        await using var answer = new BufferedAnswer(context, server, read);
-        context.Features.Set<IHttpResponseBodyFeature>(answer);
-        try
+        await next(context);
+        await read.Send();
+    }
+
+    /// <remarks>The wait comes before the filters of the route, so <see cref="SyncLag"/> describes the node as it is afterwards.</remarks>
+    private async Task LookUpFunds(HttpContext context, RequestDelegate next)
+    {
+        var caller = new Caller(context);
+        using var place = await limiter.Funds.Enter(caller, context.RequestAborted);
+        if (place is null)
         {
-            await next(context);
-            await answer.Send();
+            await problems.RefuseBusy(context, FundsLine.Refusal);
+            return;
         }
-        finally
+
+        context.Response.OnStarting(() =>
         {
-            context.Features.Set(server);
-        }
+            place.Dispose();   // a client that reads slowly holds no place
+            return Task.CompletedTask;
+        });
+        await using var read = new LongRequest(context, limiter, FundsLine.ReaderOf(caller), isForPayment: true);
+        context.Features.Set(read);
+        await next(context);
+        await read.Send();
     }
 
     /// <summary>Each token counts for itself, so that an indexer and a till on one machine do not share a queue.</summary>
@@ -68,7 +89,7 @@ internal sealed class ReadGate(ReadLimiter limiter, NodeProblems problems) : IMi
 /// <summary>How much a request reads. A route declares its cost as metadata, unless it is an ordinary long read.</summary>
 internal sealed class RouteCost
 {
-    public static readonly RouteCost Short = new(), Payment = new(), Long = new();
+    public static readonly RouteCost Short = new(), Funds = new(), Payment = new(), Long = new();
 
     /// <remarks>A request reads if it is a GET, or needs no more than the right to read. Any other request counts as short.</remarks>
     public static RouteCost Of(HttpContext context) =>
@@ -88,5 +109,8 @@ public static class RouteCosts
 
         /// <summary>Declares a long read that a payment needs. It does not wait behind other long reads.</summary>
         internal TRoute ForPayments() => route.WithMetadata(RouteCost.Payment);
+
+        /// <summary>Declares a look-up of funds. It must call <see cref="ReadGate.TakeLongerWay"/> before it reads much.</summary>
+        internal TRoute ForFunds() => route.WithMetadata(RouteCost.Funds);
     }
 }

@@ -50,6 +50,9 @@ public sealed class ReadLimiter(TimeProvider time, int permits, int maxOpen = Re
     /// <summary>The permits of a silo on SQLite. With a single one, a read that waits for the disk would stop all others.</summary>
     public static int Cores { get; } = Math.Max(2, Environment.ProcessorCount);
 
+    /// <summary>Where the look-ups of funds wait. Only one that takes the longer way becomes a long read.</summary>
+    public FundsLine Funds { get; } = new(time);
+
     public (int Open, int Waiting) Count
     {
         get

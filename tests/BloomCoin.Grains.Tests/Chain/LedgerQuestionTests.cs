@@ -2,6 +2,7 @@ using System.Reflection;
 using System.Threading.Channels;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Grains.Waiting;
 using BloomCoin.Grains.Workers;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Testing;
@@ -35,6 +36,7 @@ public sealed class LedgerQuestionTests
             .AddSingleton(_coins).AddSingleton(DispatchProxy.Create<IChainStore, SlowStore>()).AddSingleton(ChainParameters.Mainnet)
             .AddSingleton(DispatchProxy.Create<IVoteStore, SlowStore>()).AddSingleton<TimeProvider>(new FakeTimeProvider())
             .AddSingleton(new LocalBalances(_coins, ChainParameters.Mainnet, null!))
+            .AddSingleton<BlockQueries>().AddSingleton<ClientWaits>().AddSingleton(DispatchProxy.Create<IFinalTransactions, SlowStore>())
             .UseTimeProviderForBackgroundAreas(TimeProvider.System)).WithPatientCalls().Start();
         var ledger = cluster.Client.GetGrain<ILedgerGrain>(0);
 

@@ -47,6 +47,16 @@ public sealed class SubmitQueueTests
         Assert.Equal(batches[..2], _queue.TakeNext());
     }
 
+    [Fact]
+    public void Single_payments_that_a_gateway_has_gathered_pass_those_batches_too()
+    {
+        _room = 0;
+        var gathered = new Submission(TransactionBatch.Of([new byte[1], new byte[1]]), source: null) { HasSingles = true };
+        Submission[] calls = [Call(2), gathered, Call(1)];
+        foreach (var call in calls) _ = _queue.Wait(call);
+        Assert.Equal(calls[1..], _queue.TakeNext());
+    }
+
     [Fact]   // bloom send of 0.10.0 sends one batch after the other, and repeats none
     public void The_first_batch_is_only_delayed_and_one_far_behind_it_is_refused_soon()
     {

@@ -1,10 +1,14 @@
 using System.Net;
+using System.Net.Http.Json;
 using System.Runtime.Versioning;
+using System.Text.Json;
 using BloomCoin.Abstractions;
+using BloomCoin.Api;
 using BloomCoin.Chain;
 using BloomCoin.Keys;
 using BloomCoin.Node.Tests.Finality;
 using BloomCoin.Node.Tests.Processes;
+using BloomCoin.Web.Reading;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace BloomCoin.Node.Tests.Web;
@@ -58,7 +62,7 @@ public sealed class ReadersTests : IIncomingGrainCallFilter, IAsyncLifetime
         string[] routes =
         [
             "blocks/2", "blocks/2/raw", "blocks/raw", $"addresses/{Shop}/history", $"addresses/{Shop}/unspent",
-            $"addresses/{Shop}/available", $"addresses/{Shop}/statement.csv", $"addresses/{Shop}/history.csv",
+            $"addresses/{Shop}/statement.csv", $"addresses/{Shop}/history.csv",
             $"transactions/{_payments[0].Id}/receipt", "payments.csv?through=0",
         ];
         foreach (var route in routes)
@@ -96,6 +100,56 @@ public sealed class ReadersTests : IIncomingGrainCallFilter, IAsyncLifetime
             try
             {
                 return await query();
+            }
+            catch (LimitExceededException)
+            {
+                return null;
+            }
+        }
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_till_passes_a_flood_of_look_ups_that_take_the_longer_way(bool isOverOrleans)
+    {
+        const int Flood = 100;
+        var rich = NewAddress();
+        await Pay(rich, coins: PayerQuestion.MaxCoins + 1);
+        await using var flooder = await ConnectedClient.To(_network[0].Ports.ClientAddress);
+        await using var till = await ConnectedClient.To(_network[0].Ports.ClientAddress);
+        using var stranger = new HttpClient { BaseAddress = _http.BaseAddress, Timeout = Eventually.Limit };
+        var line = ((HostedNode)_network[0]).Services.GetRequiredService<ReadLimiter>().Funds;
+
+        _hold = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        var flood = Enumerable.Range(0, Flood).Select(_ => LookUpRich()).ToList();
+        await Eventually.True("the flood is in line", () => Volatile.Read(ref _held) > 0 && line.Count is var (running, waiting)
+            && running == FundsLine.PlacesPerCaller && running + waiting + flood.Count(one => one.IsCompleted) == Flood);
+        Assert.InRange(_held, 1, Permits);
+
+        // The test holds the longer way, so these answers also show that a usual look-up does without it.
+        var path = new Uri($"addresses/{Shop}/available?names={Mark.ToText(1)}", UriKind.Relative);
+        var overHttp = await stranger.GetFromJsonAsync(path, ApiJson.Default.AvailableFacts, Cancellation);
+        var overOrleans = await till.Node.Ledger.GetOrderFunds(Shop, [1], Cancellation);
+        Assert.Equal((Blocks, Blocks, 0), (overHttp!.Outputs.Count, overOrleans.Funds.Outputs.Length, overHttp.Claims?.Count));
+        Assert.Equal(overHttp.Available, (await till.Node.Ledger.GetAvailable(Shop, Cancellation)).Available);
+        await Pay(Till);
+
+        _hold.SetResult();
+        Assert.Equal([PayerQuestion.MaxCoins + 1], (await Task.WhenAll(flood)).OfType<int>().Distinct());
+        await Eventually.True("the line is empty", () => line.Count == (0, 0));
+
+        // Returns null for a refusal, which a busy machine can cause.
+        async Task<int?> LookUpRich()
+        {
+            if (!isOverOrleans)
+            {
+                return await Get($"addresses/{rich}/available") is { } json
+                    ? JsonSerializer.Deserialize(json, ApiJson.Default.AvailableFacts)!.Outputs.Count
+                    : null;
+            }
+
+            try
+            {
+                return (await flooder.Grains.GetGrain<IClaimsGrain>(0).GetOrderFunds(rich, [1])).Funds.Outputs.Length;
             }
             catch (LimitExceededException)
             {
@@ -191,10 +245,11 @@ public sealed class ReadersTests : IIncomingGrainCallFilter, IAsyncLifetime
         return events;
     }
 
-    private async Task<Transaction> Pay(Hash256 payee)
+    private async Task<Transaction> Pay(Hash256 payee, int coins = 1)
     {
         var coin = new OutPoint(_network.Files.Definition.CreateGenesisTransaction()!.Id, (uint)_spent++);
-        var payment = _network.Files.Keys[0].Sign(Transaction.Create([new(coin, default)], [new((ulong)_random.Next(1, 900_000), payee)]));
+        var outputs = Enumerable.Repeat(new TransactionOutput((ulong)_random.Next(1, 900_000 / coins), payee), coins);
+        var payment = _network.Files.Keys[0].Sign(Transaction.Create([new(coin, default)], [.. outputs]));
         await _network.Seal(0, payment);
         await _network.AwaitFinal([0], payment);
         return payment;

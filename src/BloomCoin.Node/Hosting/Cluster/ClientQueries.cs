@@ -1,17 +1,22 @@
 using System.Collections.Concurrent;
 using System.Reflection;
 using BloomCoin.Abstractions;
+using BloomCoin.Chain;
 using BloomCoin.Grains.Access;
 using BloomCoin.Web.Reading;
 using Orleans.Concurrency;
+using Orleans.Serialization.Invocation;
 
 namespace BloomCoin.Node.Hosting;
 
-/// <summary>Runs each query of an Orleans client as a long read of the <see cref="ReadLimiter"/>, unless it is listed as short.</summary>
+/// <summary>
+/// Runs each query of an Orleans client as a long read of the <see cref="ReadLimiter"/>, unless it is listed as short. A look-up of funds
+/// waits in the <see cref="FundsLine"/> instead, and reaches its grain only if it must take the longer way.
+/// </summary>
 /// <remarks>A grain that is not reentrant runs one call at a time by itself. A wait here would also stop its calls for the node.</remarks>
-internal sealed class ClientQueries(ReadLimiter limiter, TimeProvider time) : IIncomingGrainCallFilter
+internal sealed class ClientQueries(ReadLimiter limiter, IGatheredLookUps gathered, TimeProvider time) : IIncomingGrainCallFilter
 {
-    /// <summary>Orleans does not say when a caller has left. By default, a client gives up soon after this wait for a permit.</summary>
+    /// <summary>Orleans does not say when a caller has left. By default, a client gives up soon after a query has waited so long.</summary>
     public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(8);
 
     /// <summary>The queries that read little, or that only wait.</summary>
@@ -32,6 +37,10 @@ internal sealed class ClientQueries(ReadLimiter limiter, TimeProvider time) : II
         .. Of<IMergeLogGrain>(nameof(IMergeLogGrain.Read)),
     ];
 
+    /// <summary>The queries that a begun order needs.</summary>
+    private static readonly HashSet<MethodInfo> ForPayments =
+        [.. Of<ILedgerGrain>(nameof(ILedgerGrain.FindBlockOf)), .. Of<IClaimsGrain>(nameof(IClaimsGrain.FindClaims))];
+
     private readonly ConcurrentDictionary<(Type Grain, MethodInfo Method), bool> _isLong = new();
 
     public static bool IsLong(Type grain, MethodInfo method) =>
@@ -48,20 +57,33 @@ internal sealed class ClientQueries(ReadLimiter limiter, TimeProvider time) : II
 
     private async Task Read(IIncomingGrainCallContext context, GrainId sender)
     {
-        var isForPayment = context.MethodName is nameof(ILedgerGrain.GetAvailable) or nameof(ILedgerGrain.FindBlockOf)
-            or nameof(IClaimsGrain.FindClaims) or nameof(IClaimsGrain.GetOrderFunds);
-        using var read = await limiter.Admit(sender, isForPayment, abort: null, CancellationToken.None)
-            ?? throw new LimitExceededException(ReadLimiter.Refusal);
-        using (var timeout = new CancellationTokenSource(LongestWait, time))
+        using var timeout = new CancellationTokenSource(LongestWait, time);
+        if (context.MethodName is not (nameof(IClaimsGrain.GetOrderFunds) or nameof(ILedgerGrain.GetAvailable)))
         {
-            try
-            {
-                await read.Run(timeout.Token);
-            }
-            catch (OperationCanceledException late)
-            {
-                throw new LimitExceededException(ReadLimiter.Refusal, late);
-            }
+            await ReadLong(context, sender, isForPayment: ForPayments.Contains(context.InterfaceMethod), timeout.Token);
+            return;
+        }
+
+        using var place = await limiter.Funds.Enter(sender, CancellationToken.None)
+            ?? throw new LimitExceededException(FundsLine.Refusal);
+        var hasNames = context.MethodName == nameof(IClaimsGrain.GetOrderFunds);
+        var (payer, names) = ((Hash256)context.Request.GetArgument(0)!, hasNames ? (UInt128[])context.Request.GetArgument(1)! : []);
+        if (await gathered.TryRead(payer, names, CancellationToken.None) is { } order)
+            context.Response = hasNames ? Response.FromResult(order) : Response.FromResult(order.Funds);
+        else await ReadLong(context, FundsLine.ReaderOf(sender), isForPayment: true, timeout.Token);
+    }
+
+    private async Task ReadLong(IIncomingGrainCallContext context, object caller, bool isForPayment, CancellationToken timeout)
+    {
+        using var read = await limiter.Admit(caller, isForPayment, abort: null, CancellationToken.None)
+            ?? throw new LimitExceededException(ReadLimiter.Refusal);
+        try
+        {
+            await read.Run(timeout);
+        }
+        catch (OperationCanceledException late)
+        {
+            throw new LimitExceededException(ReadLimiter.Refusal, late);
         }
 
         await context.Invoke();
