@@ -161,6 +161,37 @@ public sealed class ClientPortTests
         Assert.True(all[2].TryReserve(1));
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task Each_call_has_its_own_deadline_which_neither_single_bytes_nor_unread_answers_extend(bool leavesAnswersUnread)
+    {
+        var (time, input, answers) = (new FakeTimeProvider(), new Pipe(), new Pipe(new PipeOptions(null, null, null, 1, 1)));
+        using var account = new OpenCalls(time).Connect()!;
+        var port = new ClientPort(new Transport(input.Reader, answers.Writer), Codec, Own, new NamedGrains(time), account);
+        var (slow, stalled) = (Message(Request, Application, 100), Message(Request, Application, 100));
+        await Send([.. Preamble(Application), .. slow[..^1]], TimeSpan.Zero, Preamble(Application).Length);
+        await Send(slow[^1..], OpenCalls.Deadline - OpenCalls.Pause, slow.Length);
+        await Send(stalled[..20], OpenCalls.Deadline * 10);   // a connection may be idle between calls
+        await Send(stalled[20..21], OpenCalls.Deadline - OpenCalls.Pause);
+        if (leavesAnswersUnread)
+        {
+            Assert.False(port.Output.WriteAsync(Preamble(Silo)).AsTask().IsCompleted);
+            await input.Writer.WriteAsync(stalled.AsMemory(21));
+        }
+
+        var reading = port.ReadAsync().AsTask();
+        time.Advance(OpenCalls.Pause);
+        Assert.Contains("in time", (await Assert.ThrowsAsync<InvalidDataException>(() => reading)).Message, StringComparison.Ordinal);
+
+        async Task Send(byte[] bytes, TimeSpan delay, int consumed = 0)
+        {
+            var waiting = port.ReadAsync().AsTask();
+            time.Advance(delay);
+            await input.Writer.WriteAsync(bytes);
+            var buffer = (await waiting).Buffer;
+            port.AdvanceTo(buffer.GetPosition(consumed), buffer.End);
+        }
+    }
+
     /// <summary>Consumes each frame when it is complete, as Orleans does, and expects it unchanged.</summary>
     private static async Task Receive(byte[][] frames, Random random)
     {

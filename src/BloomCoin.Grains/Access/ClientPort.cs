@@ -77,7 +77,7 @@ public sealed class ClientPort : PipeReader, IDuplexPipe
     {
         while (true)
         {
-            var result = await _input.ReadAsync(cancellationToken);
+            var result = await Receive(cancellationToken);
             (_buffer, _lacksRoom) = (result.Buffer, false);
             var unread = _answers.Unread;
             if (CheckFrames(mayOpen: unread is null) is var admitted && admitted != Task.CompletedTask)
@@ -118,6 +118,16 @@ public sealed class ClientPort : PipeReader, IDuplexPipe
 
     /// <summary>Returns whether a sender is outside the silos. A silo's code that is no grain calls as a "hosted" client.</summary>
     public static bool IsApplication(GrainId sender) => sender.IsClient() && !sender.Key.AsSpan().StartsWith("hosted-"u8);
+
+    /// <summary>Waits for more bytes. A client that stalls within a call would otherwise keep the room of that call for ever.</summary>
+    private async ValueTask<ReadResult> Receive(CancellationToken cancellation)
+    {
+        var overdue = _calls.Overdue;
+        using var wake = overdue.UnsafeRegister(static input => ((PipeReader)input!).CancelPendingRead(), _input);
+        var result = await _input.ReadAsync(cancellation);
+        Require(!overdue.IsCancellationRequested, "has not completed a call in time");
+        return result;
+    }
 
     /// <summary>Checks the complete frames, because Orleans reads no others. Stops after one that must wait.</summary>
     /// <returns>The wait of the last checked frame; complete if all complete frames are checked, and none waits.</returns>

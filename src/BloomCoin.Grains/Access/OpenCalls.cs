@@ -15,6 +15,9 @@ public sealed class OpenCalls(TimeProvider clock)
     /// <summary>How long a call without an answer counts: one that expects none, that Orleans drops, or whose client has left.</summary>
     internal static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(1);
 
+    /// <summary>How long a call that has room may take to arrive. By then, Orleans' client has given it up.</summary>
+    internal static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);
+
     /// <summary>How long a connection without room waits before it asks again.</summary>
     internal static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
@@ -48,6 +51,11 @@ public sealed class OpenCalls(TimeProvider clock)
     internal sealed class Account(OpenCalls all) : IDisposable
     {
         private int _bytes, _reserved;
+        private CancellationTokenSource? _deadline;
+
+        /// <summary>Is cancelled when the call that is arriving has held its room until the <see cref="Deadline"/>.</summary>
+        /// <remarks>The first use starts the time, so a call that arrives in one piece needs no timer.</remarks>
+        public CancellationToken Overdue => _reserved == 0 ? default : (_deadline ??= new(Deadline, all._time)).Token;
 
         /// <summary>Reserves room for the call that is arriving, unless it has some. Returns false if there is none.</summary>
         public bool TryReserve(int length)
@@ -68,7 +76,8 @@ public sealed class OpenCalls(TimeProvider clock)
         {
             using var locked = all._lock.EnterScope();
             if (!all._calls.TryAdd((this, id), (_reserved, all._time.GetTimestamp()))) return false;
-            _reserved = 0;
+            _deadline?.Dispose();
+            (_reserved, _deadline) = (0, null);
             return true;
         }
 
@@ -82,6 +91,7 @@ public sealed class OpenCalls(TimeProvider clock)
         public void Dispose()
         {
             using var locked = all._lock.EnterScope();
+            _deadline?.Dispose();
             Add(-_reserved);
             all._connections--;
         }
