@@ -82,6 +82,7 @@ public sealed partial class BloomWallet
     /// <returns>For a cancellation, what <see cref="FindOrder"/> says afterwards. Otherwise <see cref="OrderState.Paid"/>.</returns>
     /// <exception cref="PaymentException">
     /// Signatures are missing, the draft must be written anew, the id is cancelled or has another order, or the node keeps failing.
+    /// A change of signers is also refused while a lower number is free.
     /// </exception>
     /// <exception cref="NodeException">The node does not answer. This call has submitted nothing.</exception>
     public async Task<OrderStatus> Submit(OrderDraft draft, CancellationToken cancellation = default)
@@ -91,6 +92,7 @@ public sealed partial class BloomWallet
         if (Payer.Reads.Network is var (name, genesis) && genesis != $"{draft.Genesis}")
             throw new PaymentException($"the draft is for the network {draft.Genesis}, and the node is on {name}, which is {genesis}");
 
+        if (draft.ChangeNumber is > 1 and var number) await RequireNextNumber(view, number);
         var run = new OrderRun(Payer, view, draft.Id, draft.Content.Order, draft: draft);
         if (draft.Cancels)
         {
@@ -117,8 +119,8 @@ public sealed partial class BloomWallet
             SignerSet.Of(newKey.PublicKey), keys => keys.FindRekeyFault(old.PublicKey, newKey.PublicKey, isGenerated), cancellation);
         if (plan is { Present: { Threshold: > 1 } shared } && shared.Keys.Contains(old.PublicKey))
             throw new PaymentException($"{_key.Address} needs the signatures of {shared}: use bloom signers") { LacksSigners = true };
-        if (plan is not null && await Estimate(plan.Id, plan.Order, cancellation) is { Refusal: { } refusal })
-            throw new PaymentException(refusal) { LacksSigners = !plan.Present.Keys.Contains(old.PublicKey) };
+        if (plan is not null && await Estimate(plan.Id, plan.Order, cancellation) is { Refusal: { } refusal, MissingAmount: var missing })
+            throw new PaymentException(refusal) { LacksSigners = !plan.Present.Keys.Contains(old.PublicKey), MissingAmount = missing };
         await prepare([.. plan?.Present.Keys.Except([old.PublicKey]) ?? []]);
         if (plan is not null) await Change(plan, cancellation);
     }
@@ -150,6 +152,30 @@ public sealed partial class BloomWallet
                 return (first + free, claims[free] is not null);
             first += claims.Length;
         }
+    }
+
+    /// <summary>Refuses a change that has no claim and skips a number. A change that was signed for that number could undo it.</summary>
+    private static Task<bool> RequireNextNumber(NodeView view, int number) => view.Rounds.Repeat(async () =>
+    {
+        if (await HasClaim(view, number)) return Outcome.Done;
+        var (free, _) = await FindNextChange(view);
+        if (free >= number) return Outcome.Done;
+        if (await HasClaim(view, free))
+            return view.Rounds.End(Next.WaitFor($"{ReservedIds.OfChange(free)} has a transaction that is not final"));
+        return !view.Rounds.AsksAll ? Outcome.Doubtful : throw new PaymentException(
+            $"this is change {number}, but the number {free} is still free, and a change that was signed for it could undo this one: "
+            + $"write the draft anew into a new file, and cancel the id {ReservedIds.OfChange(number)} after that change is final, "
+            + "because the signatures of this draft stay valid")
+        {
+            NeedsNewDraft = true,
+        };
+    });
+
+    private static async Task<bool> HasClaim(NodeView view, int change)
+    {
+        var claims = new OrderClaims(ReservedIds.OfChange(change));
+        await view.LookUp(claims);
+        return claims[0] is not null;
     }
 
     /// <summary>Returns the order that changes the signers; null as soon as it is final that they need no change.</summary>

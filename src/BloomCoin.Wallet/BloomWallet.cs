@@ -157,11 +157,14 @@ public sealed partial class BloomWallet : IDisposable
     }
 
     /// <summary>Returns what an order would still pay, and its fee, if the key makes no other payment meanwhile. Changes nothing.</summary>
-    /// <exception cref="PaymentException">The id is cancelled or has another order, or a payee is on another network.</exception>
+    /// <remarks>If the order needs money that can be spent only after the next block, its fee can turn out higher.</remarks>
+    /// <exception cref="PaymentException">
+    /// The id is cancelled, has another order, or stays undecided for a minute; or a payee is on another network.
+    /// </exception>
     /// <exception cref="NodeException">The node does not answer, or finds too little money while it is behind.</exception>
     public async Task<PayoutEstimate> Estimate(string id, WalletOrder order, CancellationToken cancellation = default)
     {
-        var (plain, view) = (Marks.Normalise(id), await Begin(order, cancellation));
+        var (plain, view) = (Marks.Normalise(id), await Begin(order, cancellation, Rounds.Patience));
         return await new OrderRun(Payer, view, plain, order, await OpenJournal(id, order, cancellation)).Estimate();
     }
 
@@ -175,7 +178,7 @@ public sealed partial class BloomWallet : IDisposable
         if (order.FindFault(order.Payees) is { } fault) throw new PaymentException(fault);
         var wish = new CoinWish(order, [new(default, 0, order.Payees)], _key, Payer.DrawVersion());
         var (list, plan) = await view.Plan(UInt128.Zero, order, funds => CoinPlan.WithoutMark(funds.List, wish));
-        if (plan.Shortfall is { } lack) throw new PaymentException(lack.Reason) { LacksSigners = lack.LacksSigners };
+        if (plan.Shortfall is { } lack) throw lack.ToRefusal();
         var (payment, amount) = (plan.Steps[0].Payment, plan.Steps[0].Amount);
         return new(_key.Sign(payment.Transaction, list.Signers), 0, order.Payees.Count) { Amount = amount, Fee = payment.Fee };
     }

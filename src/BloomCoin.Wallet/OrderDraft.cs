@@ -28,7 +28,11 @@ public sealed class OrderDraft : IEncodedValue<OrderDraft>
     private OrderDraft(DraftFile file, DraftContent content, OrderedDictionary<Hash256, byte[][]> signatures) =>
         (_file, Content, _signatures) = (file, content, signatures);
 
-    /// <summary>The file, which is JSON and contains no secret.</summary>
+    /// <summary>The file, which is JSON. It contains no private key.</summary>
+    /// <remarks>
+    /// It discloses the whole transactions that made its coins, with the payees, amounts and references of other people. On a private
+    /// network, give it only to those who may read the chain.
+    /// </remarks>
     public ReadOnlyMemory<byte> Bytes => _file.ToBytes();
 
     /// <summary>The name of the network, which <see cref="CheckNetwork"/> proves.</summary>

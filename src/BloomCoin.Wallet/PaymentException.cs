@@ -24,6 +24,13 @@ public sealed class PaymentException : Exception
     /// <summary>Whether the caller lacks the right to pay. The order needs another token, not more money.</summary>
     public bool IsForbidden => InnerException is NodeException { IsForbidden: true };
 
+    /// <summary>The units that the address lacks for the amounts and the fees; null unless that is why the order is refused.</summary>
+    /// <remarks>
+    /// One payment of this amount to the address is enough. Only an order that must first join small coins can need further fees, and
+    /// an address with several signers needs a coin for each signature.
+    /// </remarks>
+    public UInt128? MissingAmount { get; init; }
+
     /// <summary>Whether the wallet's keys do not sign for its address, or are too few, or a draft lacks signatures.</summary>
     public bool LacksSigners { get; init; }
 

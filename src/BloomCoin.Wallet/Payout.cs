@@ -63,9 +63,12 @@ public sealed record PayoutPart(Transaction Transaction, int First, int Count)
 /// <param name="Amount">What they get, in units.</param>
 /// <param name="Fee">The sum of all fees, in units; that of one usual transaction if there is a <paramref name="Refusal"/>.</param>
 /// <param name="UsualFee">What the same transactions cost at the network's fee rate, or at one unit a byte if that is more.</param>
-/// <param name="Refusal">Why they cannot be paid now; null if they can.</param>
+/// <param name="Refusal">Why a payment would refuse them; null if it would pay them, now or after the next block.</param>
 public sealed record PayoutEstimate(IReadOnlyList<Payee> Payees, UInt128 Amount, UInt128 Fee, UInt128 UsualFee, string? Refusal)
 {
+    /// <inheritdoc cref="PaymentException.MissingAmount"/>
+    public UInt128? MissingAmount { get; init; }
+
     /// <summary>Whether the fee is over 1000 times the usual one, which is more likely a typing mistake than intended.</summary>
     public bool IsFeeAbsurd => Fee > 1000 * UsualFee;
 }

@@ -39,6 +39,23 @@ public sealed class CoinPlanTests : IDisposable
     }
 
     [Fact]
+    public void One_coin_of_the_missing_amount_pays_a_refused_order_and_little_is_left()
+    {
+        var refusals = 0;
+        Search((random, _) =>
+        {
+            var (list, wish, _) = Draw(random);
+            if (CoinPlan.Of(list, wish, CoinStock.Idle).Shortfall is not { } lack) return;
+            var more = ListOf([.. list.Coins, new(new(TestBlocks.Bob, 0), (ulong)lack.Missing!.Value)], list.Signers.Threshold);
+            var plan = CoinPlan.Of(more, wish, CoinStock.Idle);
+            Assert.Null(plan.Shortfall);
+            refusals++;
+            if (list.Coins.Length >= list.Signers.Threshold) Assert.InRange(plan.Steps[^1].Payment.Change, 0ul, 1000ul);
+        }, seeds: 1500);
+        Assert.InRange(refusals, 100, 1400);
+    }
+
+    [Fact]
     public void The_parts_of_an_order_cost_what_was_estimated_whenever_blocks_come() => Search((random, _) =>
     {
         var (list, wish, _) = Draw(random);

@@ -54,6 +54,36 @@ public sealed partial class SignersTests
     }
 
     [Fact]
+    public async Task A_change_that_skips_a_free_number_is_refused_and_after_the_advice_no_dropped_change_can_be_made()
+    {
+        await Share(2, 3, 500 * Coin);
+        var dropped = Sign((await Open().DraftSigners(SetOf(2, 1..5)))!, 1, 2, 4);
+        var skipping = Rewrite((await Open().DraftSigners(SetOf(2, 2..4)))!, file => file with { Id = "bloom: signers 3" });
+        var signed = Sign(OrderDraft.Of(skipping), 2, 3);
+
+        var refusal = await Assert.ThrowsAsync<PaymentException>(() => Open().Submit(signed));
+        Assert.StartsWith("this is change 3, but the number 2 is still free", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal((PaymentFailure.Refused, true, SetOf(2, 1..4)), (refusal.Failure, refusal.NeedsNewDraft, _node.Present.Signers));
+
+        await Open().Submit(Sign((await Open().DraftSigners(SetOf(2, 2..4)))!, 2, 3));
+        await Open().Submit(Sign((await Open().DraftCancellation("bloom: signers 3"))!, 2, 3));
+        foreach (var stale in (OrderDraft[])[dropped, signed]) await Assert.ThrowsAsync<PaymentException>(() => Open().Submit(stale));
+        Assert.Equal(SetOf(2, 2..4), _node.Present.Signers);
+    }
+
+    [Fact]
+    public async Task A_change_that_has_skipped_a_number_is_repeated_and_any_number_can_be_cancelled()
+    {
+        await Share(2, 3, 500 * Coin);
+        var skipping = Rewrite((await Open().DraftSigners(SetOf(2, 2..4)))!, file => file with { Id = "bloom: signers 3" });
+        var signed = Sign(OrderDraft.Of(skipping), 2, 3);
+        await _node.Submit(signed.Attach(0), default);
+
+        Assert.Equal(OrderState.Paid, (await Open().Submit(signed)).State);
+        Assert.Equal(OrderState.Cancelled, (await Open().Submit(Sign((await Open().DraftCancellation("bloom: signers 9"))!, 2, 3))).State);
+    }
+
+    [Fact]
     public async Task An_absurd_fee_a_payee_without_a_key_and_a_false_name_are_neither_written_nor_signed()
     {
         var network = await ShareWithVotes();

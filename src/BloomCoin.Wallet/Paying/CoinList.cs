@@ -25,6 +25,18 @@ internal sealed class CoinList(AvailableFacts facts, Hash256 address)
 
     /// <summary>What messages call the network, and its currency.</summary>
     public (string? Name, string Symbol) Network { get; init; } = (null, "coins");
+
+    /// <summary>Returns the list as it may be after the next block. The money that waits is in as few coins as a payment needs.</summary>
+    /// <param name="signers">The signers by then.</param>
+    public CoinList AfterNextBlock(SignersFacts? signers)
+    {
+        var count = (uint)Keyring.ReadSigners(signers, address).Threshold;
+        var coming = Enumerable.Range(0, (int)count)
+            .Select(at => new AvailableOutputFacts($"{new OutPoint(default, (uint)at)}", (facts.Waiting + (uint)at) / count, false));
+        var outputs = facts.Outputs.Concat(coming.Where(coin => coin.Amount > 0)).OrderByDescending(coin => coin.Amount);
+        var later = facts with { Outputs = [.. outputs], Available = facts.Available + facts.Waiting, Waiting = 0 };
+        return new(later with { Signers = signers, PendingSigners = null }, address) { Network = Network };
+    }
 }
 
 /// <summary>Reads and adds amounts.</summary>

@@ -17,9 +17,13 @@ internal sealed record CoinPlan(IReadOnlyList<CoinStep> Steps, Shortfall? Shortf
 
     public List<CoinStep> First => [.. Steps.Take(Ready)];
 
+    /// <summary>The step that pays the lowest fee for each byte.</summary>
+    public CoinStep Cheapest => Steps.MinBy(step => (double)step.Payment.Fee / step.Length)!;
+
     /// <summary>Chooses the coins. It makes no request and changes nothing, and the same arguments give the same plan.</summary>
     public static CoinPlan Of(CoinList list, CoinWish wish, CoinStock stock)
     {
+        if (list.Facts.PendingSigners is not null && wish.Replaces is null) return Lack(Shortfall.SignersChange);
         if (!list.HasRule) return Lack(new(Marks.LacksRule));
         if (!wish.IsDraft && wish.Key.FindFault(list.Facts.Signers) is { } fault) return Lack(new(fault) { LacksSigners = true });
         if (wish.Replaces is { } pending)
@@ -65,6 +69,9 @@ internal sealed record CoinPlan(IReadOnlyList<CoinStep> Steps, Shortfall? Shortf
         var usual = PaymentFee.PerByte(Math.Max(list.Facts.FeeRate ?? 0, Payment.DefaultFeeRate));
         return Shortfall is { Reason: var reason }
             ? new(payees, wish.Order.PaysAll ? 0 : Funds.Sum(payees), wish.FeeAt(list).For(UsualLength), usual.For(UsualLength), reason)
+            {
+                MissingAmount = Shortfall.Missing,
+            }
             : new(payees, Total(step => step.Amount), Total(step => step.Payment.Fee), Total(step => usual.For(step.Length)), null);
 
         UInt128 Total(Func<CoinStep, UInt128> of) => Steps.Aggregate(UInt128.Zero, (sum, step) => sum + of(step));
@@ -170,18 +177,4 @@ internal sealed record CoinStep(Payment Payment, OrderPart? Part)
     public int Length => Payment.Transaction.Bytes.Length;
 
     public UInt128 Amount => Part is null ? 0 : Payment.Inputs - Payment.Fee - Payment.Change;
-}
-
-/// <summary>Why parts cannot be paid now.</summary>
-/// <param name="Reason">The reason in one line.</param>
-/// <param name="Obstacle">What a payment waits for if the money is there; null if waiting does not help.</param>
-internal sealed record Shortfall(string Reason, string? Obstacle = null)
-{
-    public static readonly Shortfall Taken = Passing("the node lacks an earlier payment of the key"),
-        Unlinked = Passing("a part of the order needs the one before it to be final"),
-        Joining = Passing("small coins are being joined");
-
-    public bool LacksSigners { get; init; }
-
-    private static Shortfall Passing(string reason) => new(reason, reason);
 }

@@ -56,9 +56,15 @@ internal sealed class CoinPlanner(CoinList list, CoinWish wish, IReadOnlyList<Sp
         for (var paid = 0; paid < wish.Parts.Count;)
         {
             var next = Next(purse, wish.Parts[paid], required);
+            if (next.Shortfall is { } lack)
+            {
+                var missing = wish.Parts.Skip(paid + 1).Aggregate(lack.Missing, (sum, part) => sum + CostOf(part));
 
-            // The refusal of a later transaction would name only what is left of the coins.
-            if (next.Shortfall is not null) return steps.Count == 0 || _order.PaysAll ? next : CoinPlan.Lack(InsufficientFor(needed));
+                // The refusal of a later transaction would name only what is left of the coins.
+                return missing is null ? next : CoinPlan.Lack(Insufficient(
+                    steps.Count == 0 || _order.PaysAll ? lack.Reason : DescribeLack(needed), needed, missing.Value));
+            }
+
             foreach (var step in next.Steps) (paid, purse) = (step.Part is null ? paid : paid + 1, purse.After(step.Payment));
             steps.AddRange(next.Steps);
             ready = ready == 0 ? steps.Count : ready;
@@ -78,7 +84,7 @@ internal sealed class CoinPlanner(CoinList list, CoinWish wish, IReadOnlyList<Sp
         TryPay(_purse, OrderFor(wish.Parts[0], []) with { Mark = null }, out var payment, out var reason)
             ? new([ToStep(payment, wish.Parts[0])])
             : CoinPlan.Lack(reason.Fault == PaymentFault.InsufficientFunds
-                ? Insufficient(reason.Reason, Funds.Sum(_order.Payees))
+                ? Insufficient(reason.Reason, Funds.Sum(_order.Payees), reason.Missing)
                 : new("one transaction cannot pay this: it needs too many coins, or has too many payees"));
 
     private static bool HasUnlisted(Purse purse) => purse.Count >= Payment.MaxInputs && purse.Total > Funds.Sum(purse.Largest);
@@ -92,17 +98,19 @@ internal sealed class CoinPlanner(CoinList list, CoinWish wish, IReadOnlyList<Sp
     private CoinPlan ContinueJoining(IReadOnlyList<SpendableCoin> required)
     {
         var next = Next(_purse, wish.Parts[0], required);
+        if (next.Shortfall is { Missing: { } missing } lack)
+            next = CoinPlan.Lack(Insufficient(lack.Reason, Funds.Sum(wish.Parts[0].Payees), missing));
         if (next is { Steps: [{ Part: not null }] } or { Shortfall: { Obstacle: null } }) return next;
         if (list.Facts.Waiting == 0 || !JoinsInParallel) return next.Shortfall is null ? next : CoinPlan.Lack(Shortfall.Joining);
         var needsMore = _order.PaysAll || Funds.Sum(coins) + list.Facts.Waiting < Funds.Sum(wish.Parts[0].Payees);
         return needsMore && SmallJoins(_purse) is [_, ..] joins ? Together(joins) : CoinPlan.Lack(Shortfall.Joining);
     }
 
-    /// <summary>Returns the transaction that pays a part, or the joins that come before it.</summary>
+    /// <summary>Returns the transaction that pays a part, or the joins that come before it. A lack counts only the purse.</summary>
     private CoinPlan Next(Purse purse, OrderPart part, IReadOnlyList<SpendableCoin> required)
     {
         if (TryPay(purse, OrderFor(part, required), out var payment, out var reason)) return new([ToStep(payment, part)]);
-        if (reason.Fault == PaymentFault.InsufficientFunds) return CoinPlan.Lack(Insufficient(reason.Reason, Funds.Sum(part.Payees)));
+        if (reason.Fault == PaymentFault.InsufficientFunds) return CoinPlan.Lack(new(reason.Reason) { Missing = reason.Missing });
         if (reason.Fault == PaymentFault.TooManyInputs)
         {
             if (JoinsInParallel && MayNeedUnlisted(purse) && SmallJoins(purse) is [_, ..] joins) return Together(joins);
@@ -150,15 +158,21 @@ internal sealed class CoinPlanner(CoinList list, CoinWish wish, IReadOnlyList<Sp
         return list.Facts.Waiting == 0 && Payment.TryPayAll(purse, wanted, out payment, out refusal);
     }
 
-    private Shortfall InsufficientFor(UInt128 needed) =>
-        Insufficient($"the balance is {Describe(_purse.Total)}, which is not enough for {Describe(needed)} and the fees", needed);
+    /// <summary>Returns the amounts and the fee of a part that spends only the change of the part before.</summary>
+    private UInt128 CostOf(OrderPart part) => TryPay(new Purse(), OrderFor(part, []), out _, out var refusal) ? 0 : refusal.Missing;
+
+    private string DescribeLack(UInt128 needed) =>
+        $"the balance is {Describe(_purse.Total)}, which is not enough for {Describe(needed)} and the fees";
 
     /// <summary>Adds to a reason which coins of the key cannot be spent now.</summary>
-    private Shortfall Insufficient(string reason, UInt128 needed)
+    /// <param name="reason">The reason.</param>
+    /// <param name="needed">The amounts without the fees.</param>
+    /// <param name="missing">What the coins lack that can be spent now.</param>
+    private Shortfall Insufficient(string reason, UInt128 needed, UInt128 missing)
     {
         var (immature, waiting) = (list.Facts.Immature, list.Facts.Waiting);
         if (list is { Facts: { Available: 0, Immature: 0, Waiting: 0 }, Network.Name: { } network })
-            return new($"{reason}; the address {_address} has no coins on the network {network}");
+            return new($"{reason}; the address {_address} has no coins on the network {network}") { Missing = missing };
         if (immature > 0)
         {
             reason += $"; a further {Describe(immature)} are in coinbase outputs that are less than "
@@ -168,8 +182,9 @@ internal sealed class CoinPlanner(CoinList list, CoinWish wish, IReadOnlyList<Sp
         if (waiting > 0) reason += $"; a further {Describe(waiting)} can be spent after the next block";
         if (!_order.PaysAll && _order.Payees is [var only] && only.Amount <= _purse.Total && waiting == 0)
             reason += "; the amount all pays everything less the fee";
-        var isPassing = waiting > 0 && (_order.PaysAll || _purse.Total + waiting >= needed);
-        return new(reason, isPassing ? "too many unconfirmed payments in a row" : null);
+        return waiting > 0 && (_order.PaysAll || _purse.Total + waiting >= needed)
+            ? new(reason, "too many unconfirmed payments in a row")
+            : new(reason) { Missing = UInt128.Max(missing, (UInt128)waiting + 1) - waiting };
     }
 
     private string Describe(UInt128 units) => Amount.Describe(units, list.Network.Symbol);

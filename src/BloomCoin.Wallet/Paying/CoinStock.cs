@@ -22,6 +22,9 @@ internal sealed record CoinStock(Func<OutPoint, bool> IsTaken, int Calls = 1, in
     /// <summary>The most coins of the stock. A node lists 999.</summary>
     private const int MostCoins = 900;
 
+    /// <inheritdoc cref="Precedence.MustYield"/>
+    public bool MustYield { get; init; }
+
     public bool IsCrowded => Calls >= LeastCalls;
 
     /// <summary>Returns how many coins the next payment should add, or take away if negative.</summary>

@@ -63,6 +63,9 @@ internal sealed class Sent(int number, Transaction signed, ulong? fee)
 
     public ulong? Fee => fee;
 
+    /// <summary>Its coins; null for a transaction of a draft, which takes none.</summary>
+    public Reservation? Reservation { get; set; }
+
     /// <summary>Whether it may still become final.</summary>
     public bool IsOpen { get; set; }
 

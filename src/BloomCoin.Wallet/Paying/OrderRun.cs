@@ -1,12 +1,13 @@
 using BloomCoin.Chain;
 using BloomCoin.Wallet.Journals;
-using BloomCoin.Wallet.Signing;
 
 namespace BloomCoin.Wallet.Paying;
 
 /// <summary>Brings an order, or its cancellation, to a final end, by carrying out what <see cref="OrderStep"/> decides.</summary>
 internal sealed class OrderRun
 {
+    private const string Overtaken = "other payments of the key keep taking its coins";
+
     private readonly Payer _payer;
     private readonly NodeView _view;
     private readonly JournaledOrder? _journaled;
@@ -19,6 +20,8 @@ internal sealed class OrderRun
 
     /// <summary>Since when every payee has had a transaction, by this round and by the one before; null if one lacks it.</summary>
     private (TimeSpan? Now, TimeSpan? Before) _sentSince;
+
+    private UInt128? _amount;
 
     /// <summary>Why a part has last had to wait for its transaction.</summary>
     private string? _obstacle;
@@ -40,6 +43,8 @@ internal sealed class OrderRun
     /// <summary>The number of payees that are or may be paid.</summary>
     private int Payees => (_journaled?.Parts.Sum(part => part.Count) ?? 0)
         + _goal.Parts.Where((_, number) => _goal.IsPaidBy(number, Claims[number])).Sum(part => part.Payees.Count);
+
+    private UInt128 Amount => _amount ??= _goal.Order.PaysAll ? UInt128.MaxValue : Funds.Sum(_goal.Order.Payees);
 
     /// <summary>A transaction for the id that may still become final; null if none is known.</summary>
     private Hash256? Undecided => Claims.Open.FirstOrDefault()?.Txid ?? _facts.Undecided ?? _journaled?.Undecided;
@@ -69,12 +74,13 @@ internal sealed class OrderRun
             await Run(Round);
             return Claims.Status!;
         }
-        catch (PaymentException poor)
-            when (poor is { Failure: PaymentFailure.Refused, InnerException: null, LacksSigners: false, NeedsNewDraft: false }
-                && !ReservedIds.Forbids(Claims.Id, isPayment: false) && poor.Message != Marks.LacksRule)
+        catch (PaymentException poor) when (poor.MissingAmount is { } missing)
         {
             var why = $"the key must pay itself 1 unit and a fee for that: {poor.Message}";
-            throw new PaymentException($"{Claims.Id} is not cancelled, because {why}; anybody can send it coins", poor);
+            throw new PaymentException($"{Claims.Id} is not cancelled, because {why}; anybody can send it coins", poor)
+            {
+                MissingAmount = missing,
+            };
         }
     });
 
@@ -86,8 +92,7 @@ internal sealed class OrderRun
         while (true)
         {
             _submitter.CloseDecided();
-            var stock = _facts.Funds is { } funds ? reservations.Describe(funds.List, funds.Name) : CoinStock.Idle;
-            var next = new OrderStep(_goal, _facts, stock).Decide();
+            var next = await Decide();
             if (next is Next.Submission submission && (next = await _submitter.Submit(submission, _goal)) is null) continue;
             if (next.Note is { } note) _view.Rounds.Note(note);
             switch (next)
@@ -101,9 +106,11 @@ internal sealed class OrderRun
                     await ReadFunds(number);
                     break;
                 case Next.Await(var number, var isSent):
+                    _payer.Precedence.Leave(_facts);
                     return (isSent ? FindEndOfWait() : null) ?? await _view.Await(Claims, number);
                 case Next.AwaitOthers:
                     _obstacle = Shortfall.Taken.Reason;
+                    if (_payer.Precedence.Enter(_facts, Amount)) return _view.Rounds.End(Next.WaitFor(Overtaken));
                     if (!reservations.IsSubmitting && !change.IsCompleted) return Outcome.Waiting;
                     await change.WaitAsync(_view.Rounds.Cancellation);
                     return Outcome.Advanced;
@@ -116,6 +123,18 @@ internal sealed class OrderRun
                     throw refusal;
             }
         }
+    }
+
+    /// <summary>Returns the next step. Whether a fee is too low can take a request, which <see cref="OrderStep"/> cannot make.</summary>
+    private async Task<Next> Decide()
+    {
+        var stock = _facts.Funds is not { } funds ? CoinStock.Idle
+            : _payer.Reservations.Describe(funds.List, funds.Name) with { MustYield = _payer.Precedence.MustYield(Amount) };
+        var step = new OrderStep(_goal, _facts, stock);
+        var next = step.Decide();
+        if (((next as Next.Outbid)?.Offer ?? next) is not Next.Sign(var number, var plan)
+            || await _view.FindFeeFault(_facts.Funds!.List, plan.Cheapest) is not { } cheap) return next;
+        return next is Next.Outbid ? new Next.Outbid(number, Offer: null) : step.Lack(number, new(cheap));
     }
 
     private async Task ReadFunds(int number)
@@ -169,7 +188,7 @@ internal sealed class OrderRun
         var message = Undecided is { } txid
             ? $"no block has decided about transaction {txid} {within}"
             : $"nothing was sent {(Payees > 0 ? "to the other payees " : "")}{within}: "
-                + (_obstacle ?? "other payments of the key keep taking its coins");
+                + (_obstacle ?? Overtaken);
         throw new PaymentException(message) { Failure = PaymentFailure.TimedOut, Undecided = Undecided };
 
         Task<Outcome> Begin()
@@ -192,6 +211,10 @@ internal sealed class OrderRun
         {
             (failure.JoinFee, failure.Payees, failure.Order) = (_submitter.Joins.Fee, Payees, failure.Order ?? Claims.Status);
             throw;
+        }
+        finally
+        {
+            _payer.Precedence.Leave(_facts);
         }
     }
 }

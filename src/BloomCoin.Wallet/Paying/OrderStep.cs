@@ -26,13 +26,36 @@ internal sealed class OrderStep(OrderGoal goal, OrderFacts facts, CoinStock stoc
         : goal.Cancels ? Cancel()
         : Pay();
 
-    /// <summary>Returns what to do before a refusal may rest on an answer; null if all nodes were asked, and this one is current.</summary>
-    public static Next.EndRound? Doubt(FundsFacts funds) => funds switch
+    /// <summary>
+    /// Decides whether a payment, an estimate or a draft may be refused. Returns how the round ends instead; null for a refusal.
+    /// </summary>
+    /// <param name="funds">The answer on which the refusal would rest.</param>
+    /// <param name="lack">The reason; null for one that no block ends.</param>
+    public static Next.EndRound? Doubt(FundsFacts funds, Shortfall? lack = null) => funds switch
     {
+        { Claim: not null } => Pause,   // these coins may be what that claim has left
+        _ when lack?.Obstacle is { } obstacle => Next.WaitFor(obstacle),
         { WhyBehind: { } reason } => Pause with { Failure = new(reason) },
         { IsBehind: true } => Pause,
         { IsOfAll: false } => new(Outcome.Doubtful),
         _ => null,
+    };
+
+    /// <summary>Returns the step for a part that the coins of this round cannot pay.</summary>
+    public Next Lack(int number, Shortfall lack) => lack switch
+    {
+        _ when lack == Shortfall.Taken => new Next.AwaitOthers(),
+        _ when Doubt(facts.Funds!, lack) is { } doubt => doubt,
+        { LacksSigners: true } => new Next.Refuse(new(lack.Reason)
+        {
+            Failure = facts.Undecided is null ? PaymentFailure.Refused : PaymentFailure.Vanished,
+            Undecided = facts.Undecided,
+            LacksSigners = true,
+        }),
+
+        // A transaction of this call may still pay the part, so the answer to that one decides.
+        _ when facts.FindOpen(number) is { } open => new Next.SubmitAgain(open),
+        _ => new Next.Refuse(lack.ToRefusal()),
     };
 
     private Next Pay()
@@ -106,7 +129,7 @@ internal sealed class OrderStep(OrderGoal goal, OrderFacts facts, CoinStock stoc
     /// <param name="follows">The claim of the part before if it is not final. The part must then spend its change.</param>
     private Next Send(int number, IReadOnlyList<OrderPart> parts, Claim? follows)
     {
-        if (number == 0 && IsReserved) return new Next.Refuse(new($"nothing was sent: an id must not begin with {Marks.ReservedPrefix}"));
+        if (number == 0 && IsReserved) return new Next.Refuse(new(ReservedIds.Refusal));
         if (facts.FindCurrent(number) is { } earlier
             && (follows is null || earlier.Signed.Inputs.Any(input => input.Spends.TxId == follows.Txid)))
             return new Next.SubmitAgain(earlier);
@@ -115,7 +138,6 @@ internal sealed class OrderStep(OrderGoal goal, OrderFacts facts, CoinStock stoc
         if (funds.Claim is not null) return Pause;   // the nodes disagree, and these coins may be what that claim has left
         if (goal.Draft is { } draft) return TakeFromDraft(draft, number, funds, follows);
         if (funds is { IsBehind: true, IsOfAll: false } && facts.Sent.Count > 0) return Pause with { Obstacle = Shortfall.Taken.Reason };
-        if (funds.List.Facts.PendingSigners is not null) return Next.WaitFor(Keyring.SignersChange);
 
         var wish = new CoinWish(goal.Order, parts, goal.Key, goal.Version)
         {
@@ -125,23 +147,17 @@ internal sealed class OrderStep(OrderGoal goal, OrderFacts facts, CoinStock stoc
             BlockTime = funds.BlockTime,
         };
         var plan = CoinPlan.Of(funds.List, wish, stock);
-        return plan.Shortfall switch
+        if (plan.Shortfall is { } lack)
         {
-            null => new Next.Sign(number, plan),
-            var lack when lack == Shortfall.Taken => new Next.AwaitOthers(),
-            { Obstacle: { } obstacle } => Next.WaitFor(obstacle),
-            _ when Doubt(funds) is { } doubt => doubt,
-            { LacksSigners: true } lack => new Next.Refuse(new(lack.Reason)
-            {
-                Failure = facts.Undecided is null ? PaymentFailure.Refused : PaymentFailure.Vanished,
-                Undecided = facts.Undecided,
-                LacksSigners = true,
-            }),
+            // A later part is paid if the money suffices for it alone, but the missing amount is that of the whole rest.
+            var rest = lack.Missing is null || number == 0 || goal.Cancels ? plan
+                : CoinPlan.Of(funds.List, wish with { Parts = [.. goal.Parts.Skip(number)] }, stock);
+            return Lack(number, lack with { Missing = rest.Shortfall?.Missing ?? lack.Missing });
+        }
 
-            // A transaction of this call may still pay the part, so the answer to that one decides.
-            _ when facts.FindOpen(number) is { } open => new Next.SubmitAgain(open),
-            var lack => new Next.Refuse(new(lack.Reason)),
-        };
+        // A cancellation and a change of signers are urgent, and an order that has begun must end.
+        var yields = stock.MustYield && !goal.Cancels && goal.Order.NewSigners is null && number == 0 && facts.Sent.Count == 0;
+        return yields ? Lack(number, Shortfall.Preceded) : new Next.Sign(number, plan);
     }
 
     private Next TakeFromDraft(OrderDraft draft, int number, FundsFacts funds, Claim? follows)

@@ -18,6 +18,8 @@ internal sealed record Payer(IWalletNode Node, Keyring Key, TimeProvider Time, R
 
     public Reservations Reservations { get; } = new(Time, (uint)Random.Next(int.MaxValue));
 
+    public Precedence Precedence { get; } = new(Time);
+
     /// <summary>Whether more calls pay than one request can name. They then share recent lists of coins, and all receipts.</summary>
     public bool IsBusy => Reservations.Calls > SharedReads.MaxNames;
 

@@ -39,37 +39,38 @@ internal sealed class Reservations(TimeProvider time, uint salt)
         lock (_lock)
         {
             while (_oldestFirst.TryPeek(out var oldest) && time.GetElapsedTime(oldest.Since) > LongestLag)
-                Remove(_oldestFirst.Dequeue().Coins, taker => ReferenceEquals(taker, oldest));
+                Remove(_oldestFirst.Dequeue().Reservation, taker => ReferenceEquals(taker, oldest));
             if (list != _last.List) _last = (list, list.Coins.Sum(coin => GrowthAt(coin.Output)));
             return new(coin => IsTaken(coin, name), _calls, _last.Coming, _extra, salt ^ (uint)name);
         }
     }
 
-    /// <summary>Takes the coins of some steps, unless another call was faster. Call <see cref="EndSubmission"/> after success.</summary>
+    /// <summary>
+    /// Takes the coins of each step; returns null if another call was faster. Call <see cref="EndSubmission"/> after success.
+    /// </summary>
     /// <param name="steps">The steps.</param>
     /// <param name="name">The name of their part.</param>
     /// <param name="insists">Whether to take the coins in any case, as a replacement must, which cannot choose others.</param>
-    public bool TryTake(IReadOnlyList<CoinStep> steps, UInt128 name, bool insists)
+    public List<Reservation>? TryTake(List<CoinStep> steps, UInt128 name, bool insists)
     {
         lock (_lock)
         {
-            if (!insists && steps.Any(step => step.Payment.Transaction.Inputs.Any(input => IsTaken(input.Spends, name)))) return false;
-            foreach (var (payment, part) in steps)
-            {
-                var growth = payment.ListChange().Count - payment.Transaction.Inputs.Count;
-                Add(payment.Transaction, part?.Mark.Name, growth);
-                (_extra, _last.Coming) = (Math.Max(_extra + growth, 0), _last.Coming + growth);
-            }
-
+            if (!insists && steps.Any(step => step.Payment.Transaction.Inputs.Any(input => IsTaken(input.Spends, name)))) return null;
             _submissions++;
-            return true;
+            return steps.ConvertAll(step =>
+            {
+                OutPoint[] coins = [.. step.Payment.Transaction.Inputs.Select(input => input.Spends)];
+                var reservation = new Reservation(coins, step.Part?.Mark.Name, step.Payment.ListChange().Count - coins.Length);
+                Add(reservation, reservation.Growth);
+                return reservation;
+            });
         }
     }
 
     /// <summary>Takes the coins of a transaction that is submitted again.</summary>
-    public void Renew(Transaction transaction, UInt128 name)
+    public void Renew(Reservation reservation)
     {
-        lock (_lock) Add(transaction, name, growth: 0);
+        lock (_lock) Add(reservation, coming: 0);
     }
 
     public void EndSubmission()
@@ -81,32 +82,58 @@ internal sealed class Reservations(TimeProvider time, uint salt)
         }
     }
 
-    /// <summary>Frees the coins of a transaction that has lost, or that no node has accepted.</summary>
-    public void Release(Transaction transaction)
+    /// <summary>Undoes the reservation of a transaction that has lost, or that no node has accepted.</summary>
+    public void Release(Reservation? reservation)
     {
-        lock (_lock) Remove(transaction.Inputs.Select(input => input.Spends), taker => taker.Txid == transaction.Id);
+        if (reservation is null) return;
+        lock (_lock)
+        {
+            Remove(reservation, taker => taker.Reservation == reservation);
+            (_extra, reservation.Extra) = (Math.Max(_extra - (reservation.Extra ?? 0), 0), null);
+            _last = default;   // the coming coins are counted again
+        }
     }
 
-    private bool IsTaken(OutPoint coin, UInt128 name) => _taken.TryGetValue(coin, out var taker) && taker.Name != name;
+    private bool IsTaken(OutPoint coin, UInt128 name) => _taken.TryGetValue(coin, out var taker) && taker.Reservation.Name != name;
 
     /// <summary>Returns how many coins the transaction adds that has a coin as its first input.</summary>
-    private int GrowthAt(OutPoint coin) => _taken.TryGetValue(coin, out var taker) && taker.Coins[0] == coin ? taker.Growth : 0;
+    private int GrowthAt(OutPoint coin) => _taken.TryGetValue(coin, out var taker) && taker.Reservation.Coins[0] == coin ? taker.Coming : 0;
 
-    private void Add(Transaction transaction, UInt128? name, int growth)
+    private void Add(Reservation reservation, int coming)
     {
-        var taker = new Taker(transaction.Id, [.. transaction.Inputs.Select(input => input.Spends)], name, time.GetTimestamp(), growth);
-        foreach (var coin in taker.Coins) _taken[coin] = taker;
+        var taker = new Taker(reservation, time.GetTimestamp(), coming);
+        foreach (var coin in reservation.Coins) _taken[coin] = taker;
         _oldestFirst.Enqueue(taker);
+        _last.Coming += coming;
+        if (reservation.Extra is not null) return;
+        reservation.Extra = Math.Max(reservation.Growth, -_extra);
+        _extra += reservation.Extra.Value;
     }
 
-    private void Remove(IEnumerable<OutPoint> coins, Func<Taker, bool> isMeant)
+    private void Remove(Reservation reservation, Func<Taker, bool> isMeant)
     {
-        foreach (var coin in coins)
+        foreach (var coin in reservation.Coins)
         {
             if (_taken.TryGetValue(coin, out var taker) && isMeant(taker)) _taken.TryRemove(coin, out _);
         }
     }
 
-    /// <summary>A transaction that has taken coins. A join has no name.</summary>
-    private sealed record Taker(Hash256 Txid, OutPoint[] Coins, UInt128? Name, long Since, int Growth);
+    /// <summary>One submission of a transaction, and how many coins it adds that a list with its inputs lacks.</summary>
+    private sealed record Taker(Reservation Reservation, long Since, int Coming);
+}
+
+/// <summary>What one transaction has taken from the <see cref="Reservations"/>.</summary>
+/// <param name="coins">Its inputs.</param>
+/// <param name="name">The name of its part; null for a join.</param>
+/// <param name="growth">How many coins it adds to the address; negative if it joins some.</param>
+internal sealed class Reservation(OutPoint[] coins, UInt128? name, int growth)
+{
+    public OutPoint[] Coins => coins;
+
+    public UInt128? Name => name;
+
+    public int Growth => growth;
+
+    /// <summary>By how much it has changed <see cref="CoinStock.Extra"/>; null while it is released.</summary>
+    public int? Extra { get; set; }
 }

@@ -102,6 +102,13 @@ internal sealed class Rounds(IWalletNode node, TimeProvider time, Random random,
         return isAnswered ? answer : throw new NodeException(_note!);
     }
 
+    /// <summary>Ends a round as <see cref="OrderStep"/> has decided.</summary>
+    public Outcome End(Next.EndRound end)
+    {
+        if (end.Note is { } note) Note(note);
+        return end.End();
+    }
+
     /// <summary>Tells a person why the call does not go on: each reason once, until another one replaces it.</summary>
     public void Note(string note)
     {

@@ -21,8 +21,9 @@ internal sealed class Submitter(Payer payer, NodeView view, OrderFacts facts)
         var offer = step is Next.Outbid outbid ? outbid.Offer : step;
 
         // If another call was faster, the round chooses again from the same list.
-        if (offer is Next.Sign(_, var plan) && !payer.Reservations.TryTake(plan.First, facts.Funds!.Name, insists: step is Next.Outbid))
-            return null;
+        var taken = offer is Next.Sign(_, var plan) ? payer.Reservations.TryTake(plan.First, facts.Funds!.Name, step is Next.Outbid) : [];
+        if (taken is null) return null;
+        payer.Precedence.Leave(facts);
         (var list, facts.Funds) = (facts.Funds?.List, null);
         if (step is Next.SubmitDraft range) return await SubmitDraft(goal.Draft!, range);
         if (step is not Next.Outbid)
@@ -51,7 +52,7 @@ internal sealed class Submitter(Payer payer, NodeView view, OrderFacts facts)
         return null;
 
         async Task<Claim?> Send() =>
-            offer is Next.Sign sign ? await Sign(sign.Number, sign.Plan, list!) : await SubmitAgain(((Next.SubmitAgain)offer!).Sent);
+            offer is Next.Sign sign ? await Sign(sign.Number, sign.Plan, list!, taken) : await SubmitAgain(((Next.SubmitAgain)offer!).Sent);
     }
 
     /// <summary>Closes the transactions of the parts that have a final claim, and frees the coins of those that have lost.</summary>
@@ -61,44 +62,44 @@ internal sealed class Submitter(Payer payer, NodeView view, OrderFacts facts)
         {
             if (!sent.IsOpen || facts.Claims[sent.Number] is not { IsFinal: true } claim) continue;
             sent.IsOpen = false;
-            if (sent.Signed.Id != claim.Txid) payer.Reservations.Release(sent.Signed);
+            if (sent.Signed.Id != claim.Txid) payer.Reservations.Release(sent.Reservation);
         }
     }
 
     /// <summary>Signs and submits the first steps of a plan, whose coins the call has taken. Returns no claim for joins.</summary>
-    private async Task<Claim?> Sign(int number, CoinPlan plan, CoinList list)
+    private async Task<Claim?> Sign(int number, CoinPlan plan, CoinList list, List<Reservation> taken)
     {
         var (steps, isSubmitted) = (plan.First, false);
         try
         {
-            if (await view.FindFeeFault(list, steps[0]) is { } cheap) return await Refuse(number, cheap);
-            if (await FindMissingRight() is { } forbidden) return await Refuse(number, forbidden.Message, forbidden);
+            if (await FindMissingRight() is { } forbidden) return await Refuse(number, forbidden);
             var signed = steps.ConvertAll(step => payer.Key.Sign(step.Payment.Transaction, list.Signers));
             isSubmitted = true;
             if (steps is [{ Part: not null, Payment.Fee: var fee }])
             {
                 facts.FindCurrent(number)?.IsCurrent = false;
                 var sent = Remember(number, signed[0], fee);
-                sent.IsCurrent = true;
+                payer.Reservations.Release(sent.Reservation);   // the same coins give the same transaction again
+                (sent.IsCurrent, sent.Reservation) = (true, taken[0]);
                 return await Submit(sent);
             }
 
             // Joins are submitted together, so that the node verifies and stores them in one batch.
             if (_coinsToJoin == 0) _coinsToJoin = plan.Steps.Sum(step => step.Part is null ? step.Payment.Transaction.Inputs.Count : 0);
             if (Joins.NextNote(_coinsToJoin) is { } progress) _rounds.Note(progress);
-            await Task.WhenAll(steps.Zip(signed, (step, join) => Join(step.Payment, join)));
+            await Task.WhenAll(steps.Select((step, at) => Join(step.Payment, signed[at], taken[at])));
             return null;
         }
         finally
         {
-            if (!isSubmitted) steps.ForEach(step => payer.Reservations.Release(step.Payment.Transaction));
+            if (!isSubmitted) taken.ForEach(payer.Reservations.Release);
             payer.Reservations.EndSubmission();
         }
     }
 
     private Task<Claim> SubmitAgain(Sent sent)
     {
-        payer.Reservations.Renew(sent.Signed, facts.Claims.NameOf(sent.Number));
+        if (sent.Reservation is { } coins) payer.Reservations.Renew(coins);
         return Submit(sent);
     }
 
@@ -142,7 +143,7 @@ internal sealed class Submitter(Payer payer, NodeView view, OrderFacts facts)
         Transaction = sent.Signed,
     };
 
-    private async Task Join(Payment join, Transaction signed)
+    private async Task Join(Payment join, Transaction signed, Reservation coins)
     {
         try
         {
@@ -152,7 +153,7 @@ internal sealed class Submitter(Payer payer, NodeView view, OrderFacts facts)
         }
         catch (NodeException failure)
         {
-            payer.Reservations.Release(signed);   // a join pays nobody, so it may conflict with the next one
+            payer.Reservations.Release(coins);   // a join pays nobody, so it may conflict with the next one
             if (failure.IsInvalidEverywhere && facts.Undecided is null) throw new PaymentException(failure.Message, failure);
             throw;
         }
@@ -167,7 +168,7 @@ internal sealed class Submitter(Payer payer, NodeView view, OrderFacts facts)
             // A proxy may have repeated the request at another node, so most refusals leave the transaction open.
             if (!KeepsAfter(refusal, sent)) facts.FindCurrent(sent.Number)?.IsCurrent = false;
             (sent.IsOpen, sent.IsLost) = (!refusal.IsForGood, refusal.IsForGood);
-            if (sent.IsLost || !(sent.MayBeHeld || sent.IsCurrent)) payer.Reservations.Release(sent.Signed);
+            if (sent.IsLost || !(sent.MayBeHeld || sent.IsCurrent)) payer.Reservations.Release(sent.Reservation);
             if (refusal.Rival is { } rival) payer.Reads.IsBehind(rival.Height);
             if (refusal.IsInvalidEverywhere && facts.FindOpen(sent.Number) is null) throw new PaymentException(refusal.Message, refusal);
             if (answers.TrueForAll(answer => answer.Value is not null)) throw refusal;
@@ -204,8 +205,8 @@ internal sealed class Submitter(Payer payer, NodeView view, OrderFacts facts)
         && ((sent.MayBeHeld && _rounds.Elapsed - (sent.RefusedAt ??= _rounds.Elapsed) < UsualLag) || !_rounds.AsksAll);
 
     /// <summary>Refuses a part, unless a transaction of this call may still pay it. That one is submitted again, and decides.</summary>
-    private async Task<Claim> Refuse(int number, string reason, NodeException? cause = null) =>
-        facts.FindOpen(number) is { } open ? await SubmitAgain(open) : throw new PaymentException(reason, cause!);
+    private async Task<Claim> Refuse(int number, NodeException cause) =>
+        facts.FindOpen(number) is { } open ? await SubmitAgain(open) : throw new PaymentException(cause.Message, cause);
 
     private async Task<NodeException?> FindMissingRight()
     {

@@ -16,57 +16,56 @@ internal sealed class DraftWriter(Payer payer, NodeView view, string id)
     private readonly CancellationToken _cancellation = view.Rounds.Cancellation;
 
     /// <summary>Returns the draft of the parts that are not paid; null if all are.</summary>
-    public async Task<OrderDraft?> Pay(WalletOrder order)
+    public Task<OrderDraft?> Pay(WalletOrder order)
     {
         var parts = Marks.Split(id, order, Enumerable.Range(0, order.Payees.Count));
-        await Settle();
-        foreach (var (number, part) in parts.Index())
+        return Write(order, async () =>
         {
-            if (_claims[number] is not { } claim) return await Write(order, number, parts[number..]);
-            if (!claim.Pays(part, order.PaysAll)) throw await view.Rounds.Ask(() => OrderSeries.Taken(view, _claims, claim));
-        }
+            foreach (var (number, part) in parts.Index())
+            {
+                if (_claims[number] is not { } claim) return (number, parts[number..]);
+                if (!claim.Pays(part, order.PaysAll)) throw await OrderSeries.Taken(view, _claims, claim);
+            }
 
-        return null;
+            return null;
+        });
     }
 
     /// <summary>Returns the draft that cancels the first part that can still be paid; null if there is none.</summary>
-    public async Task<OrderDraft?> Cancel(PaymentFee? fee)
-    {
-        await Settle();
-        return _claims.Undecided.Take(1).ToList() is [var number]
-            ? await Write(DraftContent.OwnOrder(_address) with { Fee = fee }, number, [DraftContent.Cancellation(id, number, _address)])
-            : null;
-    }
+    public Task<OrderDraft?> Cancel(PaymentFee? fee) => Write(
+        DraftContent.OwnOrder(_address) with { Fee = fee },
+        () => Task.FromResult<(int, List<OrderPart>)?>(
+            _claims.Undecided.Take(1).ToList() is [var number] ? (number, [DraftContent.Cancellation(id, number, _address)]) : null));
 
     private static SignersFacts FactsOf(SignerSet signers) => new(signers.Threshold, [.. signers.Keys.Select(key => $"{key}")]);
 
-    /// <summary>Returns when each part of the id has a final claim, or none.</summary>
-    private Task<bool> Settle() => view.Rounds.Repeat(async () =>
+    /// <summary>Waits until each part of the id has a final claim or none, and writes the draft.</summary>
+    /// <param name="order">The order.</param>
+    /// <param name="choose">Returns the parts that the claims leave to the draft, with the number of the first; null for none.</param>
+    private async Task<OrderDraft?> Write(WalletOrder order, Func<Task<(int First, List<OrderPart> Parts)?>> choose)
     {
-        await view.LookUp(_claims);
-        if (_claims.Undecided.Where(number => _claims[number] is not null).Take(1).ToList() is not [var open]) return Outcome.Done;
-        view.Rounds.Note($"{id} has the transaction {_claims[open]!.Txid}: waiting until a block decides");
-        return await view.Await(_claims, open);
-    });
-
-    private async Task<OrderDraft> Write(WalletOrder order, int first, List<OrderPart> parts)
-    {
-        OrderDraft? draft = null;
+        var (draft, isSettled) = ((OrderDraft?)null, false);
         await view.Rounds.Repeat(async () =>
         {
+            if (!isSettled) await view.LookUp(_claims);
+            if (_claims.Undecided.Where(number => _claims[number] is not null).Take(1).ToList() is [var open])
+            {
+                view.Rounds.Note($"{id} has the transaction {_claims[open]!.Txid}: waiting until a block decides");
+                return await view.Await(_claims, open);
+            }
+
+            if (await choose() is not var (first, parts)) return Outcome.Done;
             var funds = await view.ReadFunds(parts[0].Mark.Name, order);
-            (draft, var shortfall) = await TryWrite(funds.List, order, first, parts);
-            if (shortfall is null) return Outcome.Done;
-            if (shortfall.Obstacle is null) return OrderStep.Doubt(funds)?.End() ?? throw new PaymentException(shortfall.Reason);
-            view.Rounds.Note($"{shortfall.Reason}: waiting for the next block");
-            return Outcome.Waiting;
+            isSettled = funds.Claim is null;
+            if (!isSettled) return Outcome.Waiting;
+            (draft, var lack) = await TryWrite(funds.List, order, first, parts);
+            return lack is null ? Outcome.Done : view.Rounds.End(OrderStep.Doubt(funds, lack) ?? throw lack.ToRefusal());
         });
-        return draft!;
+        return draft;
     }
 
     private async Task<(OrderDraft?, Shortfall?)> TryWrite(CoinList list, WalletOrder order, int first, List<OrderPart> parts)
     {
-        if (list.Facts.PendingSigners is not null) return (null, new(Keyring.SignersChange, Keyring.SignersChange));
         var (cancels, (name, genesis)) = (parts[0].Mark.Digest == Marks.Cancelled, payer.Reads.Network!);
         DraftPayee[] payees = cancels || order.NewSigners is not null ? []
             : [.. order.Payees.Select(payee => new DraftPayee($"{payee.Address}", payee.Amount, payee.Reference))];
@@ -90,7 +89,7 @@ internal sealed class DraftWriter(Payer payer, NodeView view, string id)
         }
 
         if (plan.Shortfall is not null) return (null, plan.Shortfall);
-        if (await view.FindFeeFault(list, plan.Steps.MaxBy(step => step.Length)!) is { } cheap) throw new PaymentException(cheap);
+        if (await view.FindFeeFault(list, plan.Cheapest) is { } cheap) return (null, new(cheap));
         var transactions = plan.Steps.Select(step => step.Payment.Transaction).ToList();
         file = file with { Transactions = transactions.ConvertAll(one => one.Bytes.ToArray()), Sources = await ReadSources(transactions) };
 

@@ -6,6 +6,8 @@ namespace BloomCoin.Wallet.Signing;
 /// <summary>The ids that begin with <see cref="Marks.ReservedPrefix"/>, among them those of changes of signers (spec/payments 8).</summary>
 internal static class ReservedIds
 {
+    public const string Refusal = $"nothing was sent: an id must not begin with {Marks.ReservedPrefix}";
+
     private const string ChangePrefix = $"{Marks.ReservedPrefix} signers ";
 
     public static string OfChange(int number) => ChangePrefix + number.ToString(CultureInfo.InvariantCulture);
