@@ -177,7 +177,7 @@ public sealed partial class BloomWallet : IDisposable
         var view = await Begin(order, cancellation);
         if (order.FindFault(order.Payees) is { } fault) throw new PaymentException(fault);
         var wish = new CoinWish(order, [new(default, 0, order.Payees)], _key, Payer.DrawVersion());
-        var (list, plan) = await view.Plan(UInt128.Zero, order, funds => CoinPlan.WithoutMark(funds.List, wish));
+        var (list, plan) = await view.PlanUnmarked(order, funds => CoinPlan.WithoutMark(funds.List, wish));
         if (plan.Shortfall is { } lack) throw lack.ToRefusal();
         var (payment, amount) = (plan.Steps[0].Payment, plan.Steps[0].Amount);
         return new(_key.Sign(payment.Transaction, list.Signers), 0, order.Payees.Count) { Amount = amount, Fee = payment.Fee };

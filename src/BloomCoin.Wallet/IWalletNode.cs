@@ -9,6 +9,9 @@ internal interface IWalletNode
     /// <summary>The symbol of the network's currency, once <see cref="GetNetwork"/> has learned it; otherwise null.</summary>
     string? Symbol { get; }
 
+    /// <summary>Whether all calls are known to reach the same node. Over HTTP, nothing rules out a balancer.</summary>
+    bool IsOneNode => false;
+
     /// <summary>Returns the name of the node's network and its genesis hash.</summary>
     Task<(string Name, string Genesis)> GetNetwork(CancellationToken cancellation);
 

@@ -6,6 +6,8 @@ namespace BloomCoin.Wallet.Tests;
 /// <summary>The answers of a node on which paying once does not depend.</summary>
 internal abstract class NodeStub : IWalletNode
 {
+    public bool IsOneNode { get; set; }
+
     /// <summary>Returns the first claim of each name among the transactions of one payer.</summary>
     public static List<ClaimFacts> ClaimsOf(
         IEnumerable<(Transaction Transaction, BlockPlaceFacts? Block)> all, UInt128[] names, Func<Transaction, ulong>? feeOf = null) =>

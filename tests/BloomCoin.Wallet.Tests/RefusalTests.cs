@@ -171,6 +171,16 @@ public sealed class RefusalTests : IDisposable
         Assert.True((await _wallet.Pay("x", table)).IsFinal);
     }
 
+    [Theory, InlineData(true, 2), InlineData(false, 9)]
+    public async Task A_refusal_is_confirmed_once_by_each_node_that_may_answer(bool isOneNode, int lookUps)
+    {
+        await Assert.ThrowsAsync<PaymentException>(() => _wallet.Pay("learns the network", Order));
+        var requests = 0;
+        (_node.IsOneNode, _node.Delay) = (isOneNode, () => Task.FromResult(++requests));
+        await Assert.ThrowsAsync<PaymentException>(() => _wallet.Pay("x", Order));
+        Assert.Equal(lookUps, requests);
+    }
+
     [Theory, InlineData(0, 2, true), InlineData(1, 1, true), InlineData(1, 2, false)]
     public async Task No_other_refusal_has_a_missing_amount(ulong amount, ulong rate, bool mayPay)
     {

@@ -80,13 +80,13 @@ internal sealed class NodeView(SharedReads reads, Rounds rounds)
             : best;
     }
 
-    /// <summary>Makes a plan that nobody submits now. It has a shortfall only if all nodes were asked, and a current one agrees.</summary>
-    public async Task<(CoinList List, CoinPlan Plan)> Plan(UInt128 name, WalletOrder order, Func<FundsFacts, CoinPlan> make)
+    /// <summary>Plans a payment without an id. The plan has a shortfall only if all nodes were asked, and a current one agrees.</summary>
+    public async Task<(CoinList List, CoinPlan Plan)> PlanUnmarked(WalletOrder order, Func<FundsFacts, CoinPlan> make)
     {
         (CoinList, CoinPlan) result = default;
         await rounds.Repeat(async () =>
         {
-            var funds = await ReadFunds(name, order);
+            var funds = await ReadFunds(UInt128.Zero, order) with { Claim = null };
             var plan = make(funds);
             result = (funds.List, plan);
             return plan.Shortfall is null ? Outcome.Done : OrderStep.Doubt(funds)?.End() ?? Outcome.Done;

@@ -48,7 +48,7 @@ internal sealed class Rounds(IWalletNode node, TimeProvider time, Random random,
     public TimeSpan Elapsed => time.GetElapsedTime(_begun);
 
     /// <summary>How often this round may make a request in a row.</summary>
-    public int MostTries => AsksAll ? AllNodes : _failures < FewNodes ? FewNodes : 1;
+    public int MostTries => AsksAll ? (node.IsOneNode ? 1 : AllNodes) : _failures < FewNodes ? FewNodes : 1;
 
     public bool HasTime => time.GetElapsedTime(_answered) < Patience && Elapsed < Limit;
 

@@ -113,7 +113,7 @@ public sealed class InterruptedReadTests : IAsyncLifetime
 
         return (type.Name, name) switch
         {
-            (nameof(Hash256), "txid") => Change.Id,
+            (nameof(Hash256), "txid" or "txids") => Change.Id,
             (nameof(Hash256), "address" or "addresses") => Payer,
             (nameof(Hash256), _) => _chain[^1].Hash,
             (nameof(OutPoint), _) => new OutPoint(Change.Id, 1),
