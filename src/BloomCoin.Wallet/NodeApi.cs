@@ -198,8 +198,9 @@ public sealed class NodeApi : IDisposable
 
     /// <summary>Reads all final payments of the network, oldest first (docs/books.md). Each given limit narrows the range.</summary>
     /// <remarks>
-    /// The last row has the kind <see cref="PaymentRow.End"/>. Commit the rows only with that row, and continue after its height, at any
-    /// node. A cut answer, and a node that lacks the end of the range, cause a <see cref="NodeException"/> instead of that row.
+    /// The last row has the kind <see cref="PaymentRow.End"/>. Commit the rows only with that row, and continue after its
+    /// <see cref="PaymentRow.Position"/>, at any node. A cut answer, and a node that lacks the end of the range, cause a
+    /// <see cref="NodeException"/> instead of that row.
     /// </remarks>
     /// <param name="after">The height before the first block.</param>
     /// <param name="through">The height of the last block.</param>
@@ -208,12 +209,35 @@ public sealed class NodeApi : IDisposable
     /// <param name="cancellation">Ends the enumeration.</param>
     public IAsyncEnumerable<PaymentRow> ReadPayments(
         int? after = null, int? through = null, DateTimeOffset? from = null, DateTimeOffset? to = null,
+        CancellationToken cancellation = default) => ReadPayments(new TablePosition(after ?? -1, null), through, from, to, cancellation);
+
+    /// <summary>Reads the final payments after a position. A current node that lacks the position's block answers 409.</summary>
+    /// <inheritdoc cref="ReadPayments(int?, int?, DateTimeOffset?, DateTimeOffset?, CancellationToken)" path="/remarks"/>
+    public IAsyncEnumerable<PaymentRow> ReadPayments(
+        TablePosition after, int? through = null, DateTimeOffset? from = null, DateTimeOffset? to = null,
         CancellationToken cancellation = default)
     {
-        return new PaymentTableReader(Reader, after, through, Text(from), Text(to)).Read(cancellation).Select(one => one.Row);
+        return new PaymentTableReader(Reader, new(after, through, Text(from), Text(to))).Read(cancellation)
+            .Select(one => one.Row).Where(row => row.Kind != PaymentRow.Milestone);
 
         static string? Text(DateTimeOffset? time) => time?.ToString("O", CultureInfo.InvariantCulture);
     }
+
+    /// <summary>
+    /// Returns each row of the table of all final payments once (docs/books.md), oldest first, and waits for more. Outlasts any outage,
+    /// also at the start; <see cref="WhyNotCurrent"/> and <see cref="OnNote"/> name the cause meanwhile.
+    /// </summary>
+    /// <remarks>
+    /// The rows come in bounded ranges of whole blocks. Each range ends with a row that has a <see cref="PaymentRow.Position"/>. Commit the
+    /// rows together with that position.
+    /// </remarks>
+    /// <param name="after">The last position that was committed; null to begin with the first block.</param>
+    /// <param name="cancellation">Ends the enumeration.</param>
+    /// <exception cref="NodeException">
+    /// The node refuses the caller, is on another network, or is current and lacks the block of the position (409).
+    /// </exception>
+    public IAsyncEnumerable<PaymentRow> FollowAllPayments(TablePosition? after = null, CancellationToken cancellation = default) =>
+        new TableFollower(Reader).Read(after ?? TablePosition.Start, cancellation);
 
     public async Task Delete(string path, CancellationToken cancellation)
     {

@@ -1,4 +1,6 @@
 using System.ComponentModel;
+using System.Runtime.Serialization;
+using System.Text.Json.Serialization;
 using BloomCoin.Chain;
 
 namespace BloomCoin.Wallet;
@@ -9,8 +11,12 @@ namespace BloomCoin.Wallet;
 /// <param name="Kind">payment, fee, reward, allocation, contribution, signers or cancelled; <see cref="End"/> in the last row.</param>
 public sealed record PaymentRow(int Height, DateTimeOffset Time, string Kind)
 {
-    /// <summary>The kind of the last row, which proves that the table is whole. That row has only a height and a time.</summary>
+    /// <summary>The kind of the last row, which proves that the table is whole. That row names the table's last block.</summary>
     public const string End = "end";
+
+    /// <summary>The kind of a row that only keeps a long answer from being silent. The libraries do not return such rows.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public const string Milestone = "milestone";
 
     /// <summary>The first line of the table. Only the last column can contain a comma.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
@@ -19,7 +25,7 @@ public sealed record PaymentRow(int Height, DateTimeOffset Time, string Kind)
     /// <summary>The number of the row within its block, from 0. With the height, it identifies the row at every node.</summary>
     public int? Item { get; init; }
 
-    /// <summary>The transaction id.</summary>
+    /// <summary>The transaction id. In the row <see cref="End"/>, it is the hash of the block.</summary>
     public Hash256? Txid { get; init; }
 
     /// <summary>The position of the paid output in its transaction; null for a row that is no output, such as a fee.</summary>
@@ -36,4 +42,8 @@ public sealed record PaymentRow(int Height, DateTimeOffset Time, string Kind)
 
     /// <summary>The exact text of the reference; null if the payment has none.</summary>
     public string? Reference { get; init; }
+
+    /// <summary>Where to continue after the row <see cref="End"/>; null in all other rows.</summary>
+    [JsonIgnore, IgnoreDataMember]
+    public TablePosition? Position => Kind == End ? new(Height, Txid) : null;
 }

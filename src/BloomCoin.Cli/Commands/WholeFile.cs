@@ -19,6 +19,24 @@ internal sealed class WholeFile : IDisposable
 
     public FileStream Content { get; }
 
+    /// <summary>Returns whether nothing is lost if a path is replaced: it does not exist, or is an empty file, as from mktemp.</summary>
+    public static bool IsVacant(string path)
+    {
+        if (!Path.Exists(path)) return true;
+        if (new FileInfo(DurableFile.FollowLinks(path)) is not { Exists: true, Length: 0 }) return false;
+        try
+        {
+            // A pipe and a device have the length 0 too, but only a file's length can be set.
+            using var file = new FileStream(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
+            file.SetLength(file.Length);
+            return true;
+        }
+        catch (Exception failure) when (failure is IOException or NotSupportedException)
+        {
+            return false;
+        }
+    }
+
     /// <summary>Puts the content in place of the file.</summary>
     public void Commit()
     {

@@ -10,10 +10,6 @@ namespace BloomCoin.Client;
 [SuppressMessage("Design", "CA1001", Justification = "A semaphore whose wait handle is never used holds no resource.")]
 internal sealed class AddressNews(IBloomClient node, TimeProvider time)
 {
-    /// <summary>The most current followers that query the node at a time.</summary>
-    // Tests: AddressNewsTests.
-    public const int MaxQueries = 3;
-
     private static readonly ConditionalWeakTable<IBloomClient, AddressNews> Shared = [];
 
     private readonly Lock _lock = new();
@@ -22,7 +18,7 @@ internal sealed class AddressNews(IBloomClient node, TimeProvider time)
     private Reading? _reading;
 
     /// <summary>Gives the replays of an application their permits. It admits all: the application decides how many it starts.</summary>
-    private readonly SemaphoreSlim _replays = new(MaxQueries);
+    private readonly SemaphoreSlim _replays = new(Turns.MaxQueries);
 
     /// <summary>Returns the instance that all followers of a client share.</summary>
     public static AddressNews Of(IBloomClient node, TimeProvider time) => Shared.GetValue(node, _ => new AddressNews(node, time));
@@ -35,7 +31,7 @@ internal sealed class AddressNews(IBloomClient node, TimeProvider time)
         lock (_lock)
         {
             reading = _reading ??= Start();
-            subscription = new AddressSubscription(reading.Followed, address, reading.Turns, time, onDisposed: StopIfUnused);
+            subscription = new AddressSubscription(reading.Followed, address, Turns.Of(node), time, onDisposed: StopIfUnused);
         }
 
         try
@@ -54,7 +50,7 @@ internal sealed class AddressNews(IBloomClient node, TimeProvider time)
 
     private Reading Start()
     {
-        var reading = new Reading(new(), new(TaskCreationOptions.RunContinuationsAsynchronously), new(), new(MaxQueries));
+        var reading = new Reading(new(), new(TaskCreationOptions.RunContinuationsAsynchronously), new());
         using (ExecutionContext.SuppressFlow()) _ = Task.Run(() => Run(reading), CancellationToken.None);
         return reading;
     }
@@ -93,9 +89,7 @@ internal sealed class AddressNews(IBloomClient node, TimeProvider time)
     /// <param name="Followed">What the reader has found.</param>
     /// <param name="Started">Completes when the reader has its first position, so that it misses nothing that happens afterwards.</param>
     /// <param name="End">Ends the reader.</param>
-    /// <param name="Turns">Limits the queries of the followers.</param>
-    private sealed record Reading(
-        FollowedAddresses Followed, TaskCompletionSource Started, CancellationTokenSource End, SemaphoreSlim Turns);
+    private sealed record Reading(FollowedAddresses Followed, TaskCompletionSource Started, CancellationTokenSource End);
 
     private sealed class Replay(SemaphoreSlim permits) : IReplay
     {

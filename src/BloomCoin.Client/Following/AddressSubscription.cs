@@ -24,7 +24,7 @@ internal sealed class AddressSubscription : IDisposable
 
     private readonly Channel<bool> _signal = Channel.CreateBounded<bool>(1);
     private readonly FollowedAddresses _followed;
-    private readonly SemaphoreSlim _turns;
+    private readonly Turns _turns;
     private readonly TimeProvider _time;
     private readonly Action _onDisposed;
     private volatile bool _isUnsettled = true;
@@ -34,7 +34,7 @@ internal sealed class AddressSubscription : IDisposable
     private long _version;
     private bool _hasQueried, _isOnChain;
 
-    public AddressSubscription(FollowedAddresses followed, Hash256 address, SemaphoreSlim turns, TimeProvider time, Action onDisposed)
+    public AddressSubscription(FollowedAddresses followed, Hash256 address, Turns turns, TimeProvider time, Action onDisposed)
     {
         (_followed, Address, _turns, _time, _onDisposed) = (followed, address, turns, time, onDisposed);
         followed.Add(this);
@@ -48,19 +48,8 @@ internal sealed class AddressSubscription : IDisposable
     /// <summary>Whether every change of the chain wakes it. True while its owner reads, who may find a payment that is not final.</summary>
     public bool IsUnsettled => _isUnsettled;
 
-    /// <summary>Runs a query of a current follower while few others run. Thousands at once would hold up the node's blocks.</summary>
-    public async Task<T> InTurn<T>(Func<Task<T>> query, CancellationToken cancellation)
-    {
-        await _turns.WaitAsync(cancellation);
-        try
-        {
-            return await query();
-        }
-        finally
-        {
-            _turns.Release();
-        }
-    }
+    /// <inheritdoc cref="Turns.Run"/>
+    public Task<T> InTurn<T>(Func<Task<T>> query, CancellationToken cancellation) => _turns.Run(query, cancellation);
 
     /// <summary>Runs a query in short parts. The reader gets the news between them, so a slow reader holds nobody up.</summary>
     /// <param name="query">The news, and null after a step without any.</param>

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using BloomCoin.Abstractions;
+using BloomCoin.Chain;
 
 namespace BloomCoin.Client;
 
@@ -12,6 +13,7 @@ internal sealed class CatchUp(IBloomClient node, TimeProvider time)
 
     private readonly Lock _lock = new();
     private Task<SyncStatus>? _asking;
+    private Task<(int, Hash256?)>? _finding;
     private Task _pause = Task.CompletedTask;
 
     /// <summary>Returns the instance that all followers of a client share.</summary>
@@ -36,6 +38,23 @@ internal sealed class CatchUp(IBloomClient node, TimeProvider time)
         }
 
         return hasWaited;
+    }
+
+    /// <summary>Returns the last final block. A follower that waited for a turn to ask would begin later, and miss payments.</summary>
+    public Task<(int Height, Hash256? Hash)> FindFinal(CancellationToken cancellation)
+    {
+        lock (_lock)
+        {
+            if (_finding is not { IsCompleted: false }) (_finding = Find()).Ignore();   // its callers may have left when it fails
+            return _finding.WaitAsync(cancellation);
+        }
+
+        async Task<(int, Hash256?)> Find()
+        {
+            var end = CancellationToken.None;
+            var final = await node.Chain.FindFinal(0, (await node.Chain.GetTip(end)).Height, end);
+            return (final, await node.Chain.FindHashAt(final, end));
+        }
     }
 
     /// <summary>Pauses for a moment. All followers continue together, and so share the next call.</summary>

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Client.Connection;
 
 namespace BloomCoin.Client;
 
@@ -9,6 +10,9 @@ public static class FinalBlocks
 {
     /// <summary>The longest wait for an event, because the last event can be lost with its silo.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(10);
+
+    /// <summary>The waits of each client, by the height after which they wait.</summary>
+    private static readonly ConditionalWeakTable<IBloomClient, SharedCalls<int, bool>> Waits = [];
 
     /// <summary>
     /// Returns each final block after a cursor once, oldest first, and waits for more. Continues after an outage of any length.
@@ -22,6 +26,23 @@ public static class FinalBlocks
     public static IAsyncEnumerable<FoundBlock> FollowFinalBlocks(
         this IBloomClient node, Hash256? after = null, CancellationToken cancellation = default) => EventsClient.OutagesOf(node.Events)
         .Follow(_ => Task.FromResult(after ?? default), last => Read(node, last, default), block => block.Hash, cancellation);
+
+    /// <summary>
+    /// Returns true if the block after a height is final, and otherwise false as soon as that may have changed. All who wait after one
+    /// height share their calls.
+    /// </summary>
+    internal static Task<bool> WaitForNext(IBloomClient node, int height, CancellationToken cancellation)
+    {
+        return Waits.GetOrCreateValue(node).Call(height, Wait, cancellation);
+
+        async Task<bool> Wait()
+        {
+            var position = await node.Events.GetPosition(CancellationToken.None);
+            if (await node.Chain.ListBlocks(height + 1, 1, CancellationToken.None) is [var next] && BlockReading.IsFinal(next)) return true;
+            await WaitForBlock(node, position, CancellationToken.None);
+            return false;
+        }
+    }
 
     /// <param name="last">The hash of the last block; zero, the parent of the genesis block, before the first.</param>
     private static async IAsyncEnumerable<FoundBlock> Read(

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Runtime.CompilerServices;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
@@ -78,6 +77,12 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
     {
         var position = after ?? await PaymentPosition.FindLatest(node, time, cancellation);
         if (after is not null) await AwaitHeight(Math.Max(position.Final, position.Height), cancellation);
+        return await Turns.Of(node).Run(() => NameBlocks(position, cancellation), cancellation);
+    }
+
+    /// <exception cref="ChainReorganisedException">The node does not have the final block of the position.</exception>
+    private async Task<PaymentPosition> NameBlocks(PaymentPosition position, CancellationToken cancellation)
+    {
         position.TryReadDetails(out var finalBlock, out var unsettled);
 
         // Positions of earlier versions name at most their last block, which can be below the final one.
@@ -89,7 +94,7 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
             throw await Refuse();
         return PaymentPosition.Of(final, last?.Height > final.Height ? last.Value : final, unsettled);
 
-        Task<ChainReorganisedException> Refuse() => DescribeMissing(position.Final, cancellation);
+        Task<ChainReorganisedException> Refuse() => node.Chain.DescribeMissing(position.Final, cancellation);
     }
 
     public async IAsyncEnumerable<PaymentNews> Read(PaymentPosition? after, [EnumeratorCancellation] CancellationToken cancellation)
@@ -228,28 +233,21 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
     /// <summary>Waits for a state of the chain. Returns false after <see cref="CatchUpTimeout"/>.</summary>
     private async Task<bool> WaitUntil(Func<CancellationToken, Task<bool>> isReached, CancellationToken cancellation)
     {
-        if (await isReached(cancellation)) return true;
+        if (await Ask(cancellation)) return true;
         using var subscription = await AddressNews.Of(node, time).Subscribe(address, cancellation);
         using var timeout = new CancellationTokenSource(CatchUpTimeout, time);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
         try
         {
-            while (!await isReached(end.Token)) await subscription.WaitToRetry(end.Token);
+            while (!await Ask(end.Token)) await subscription.WaitToRetry(end.Token);
             return true;
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
             return false;
         }
-    }
 
-    private async Task<ChainReorganisedException> DescribeMissing(int height, CancellationToken cancellation)
-    {
-        var tip = (await node.Chain.GetTip(cancellation)).Height;
-        var reason = tip < height
-            ? string.Create(CultureInfo.InvariantCulture, $"this node's chain ends at block {tip}: it is behind, or it was restored")
-            : "this node has another block there: it is on another network, or final blocks were lost in a restore";
-        return new(string.Create(CultureInfo.InvariantCulture, $"the position is after the final block {height}, and {reason}"));
+        Task<bool> Ask(CancellationToken limit) => Turns.Of(node).Run(() => isReached(limit), limit);
     }
 
     /// <summary>Returns a block that has left the best chain; null if the node has never had it.</summary>
@@ -269,7 +267,7 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
             {
                 // If the node has never had the block, the position says what was in it.
                 var block = await FindUndone(last, cancellation);
-                if (block is null && last.Height <= final.Height) throw await DescribeMissing(final.Height, cancellation);
+                if (block is null && last.Height <= final.Height) throw await node.Chain.DescribeMissing(final.Height, cancellation);
                 var undone = (block?.Transactions ?? []).Skip(1).Where(Pays).ToList();
                 var payers = await SpentOutputs.FindPayers(node, undone.FindAll(IsLabelled), cancellation);
                 lost.AddRange(undone.SelectMany(one => PaymentsIn(one, payers.GetValueOrDefault(one.Id), PaymentState.Undone)));

@@ -1,8 +1,9 @@
 using BloomCoin.Chain;
+using BloomCoin.Wallet;
 
 namespace BloomCoin.Client;
 
-/// <summary>Follows the payments to an address, as the backend of a shop does.</summary>
+/// <summary>Follows the payments to one address, as the backend of a shop does, or those of all addresses.</summary>
 public static class PaymentFollowing
 {
     /// <summary>
@@ -22,6 +23,24 @@ public static class PaymentFollowing
         node.Events is EventsClient { WaitsForNode: true }
             ? node.FollowThroughOutages(address, after, cancellation)
             : new PaymentFollower(node, address, TimeProvider.System).Read(after, cancellation);
+
+    /// <summary>
+    /// Returns each row of the table of all final payments once (docs/books.md), oldest first, and waits for more. Continues after an
+    /// outage of any length.
+    /// </summary>
+    /// <remarks>
+    /// The rows come in bounded ranges of whole blocks. Each range ends with a row that has a <see cref="PaymentRow.Position"/>. Commit the
+    /// rows together with that position.
+    /// </remarks>
+    /// <param name="node">The node.</param>
+    /// <param name="after">The last position that was committed; null to begin with the first block.</param>
+    /// <param name="cancellation">Ends the enumeration.</param>
+    /// <exception cref="ChainReorganisedException">
+    /// A current node lacks the block of the position: it is on another network, or final blocks were lost or undone.
+    /// </exception>
+    public static IAsyncEnumerable<PaymentRow> FollowAllPayments(
+        this IBloomClient node, TablePosition? after = null, CancellationToken cancellation = default) =>
+        TableFollowing.Read(node, after ?? TablePosition.Start, cancellation);
 
     internal static IAsyncEnumerable<PaymentNews> FollowThroughOutages(
         this IBloomClient node, Hash256 address, PaymentPosition? after, CancellationToken cancellation) =>

@@ -39,10 +39,16 @@ public readonly record struct PaymentPosition(int Final, int Height, Hash256? Bl
     internal static async Task<PaymentPosition> FindLatest(IBloomClient node, TimeProvider time, CancellationToken cancellation)
     {
         var asked = time.GetUtcNow().ToUnixTimeSeconds();
-        var hasWaited = await CatchUp.Of(node, time).Wait(reached: null, cancellation);
-        var final = await node.Chain.FindFinal(0, (await node.Chain.GetTip(cancellation)).Height, cancellation);
-        if (hasWaited) final = await node.Chain.FindLastBefore(asked, final, cancellation);
-        return new(final, final, await node.Chain.FindHashAt(final, cancellation));
+        var catchUp = CatchUp.Of(node, time);
+        var hasWaited = await catchUp.Wait(reached: null, cancellation);
+        var latest = await catchUp.FindFinal(cancellation);
+        return hasWaited ? await Turns.Of(node).Run(FindEarlier, cancellation) : new(latest.Height, latest.Height, latest.Hash);
+
+        async Task<PaymentPosition> FindEarlier()
+        {
+            var final = await node.Chain.FindLastBefore(asked, latest.Height, cancellation);
+            return new(final, final, await node.Chain.FindHashAt(final, cancellation));
+        }
     }
 
     /// <summary>Reads the text of a position, or a height.</summary>
@@ -146,6 +152,16 @@ internal static class BlockHashes
     /// <summary>Returns the hash at a height; null above the tip. Reads the store, as histories do: cached headers can be older.</summary>
     public static async Task<Hash256?> FindHashAt(this IChainClient chain, int height, CancellationToken cancellation) =>
         await chain.ListBlocks(height, 1, cancellation) is [var block] ? BlockHeader.HashOf(block.Header) : null;
+
+    /// <summary>Returns the refusal of a position whose final block the node lacks.</summary>
+    public static async Task<ChainReorganisedException> DescribeMissing(this IChainClient chain, int height, CancellationToken cancellation)
+    {
+        var tip = (await chain.GetTip(cancellation)).Height;
+        var reason = tip < height
+            ? string.Create(CultureInfo.InvariantCulture, $"this node's chain ends at block {tip}: it is behind, or it was restored")
+            : "this node has another block there: it is on another network, or final blocks were lost in a restore";
+        return new(string.Create(CultureInfo.InvariantCulture, $"the position is after the final block {height}, and {reason}"));
+    }
 
     /// <summary>Returns the blocks at ascending heights, without those above the tip. Heights that are close share a call.</summary>
     public static async Task<List<NamedBlock>> FindBlocksAt(this IChainClient chain, List<int> heights, CancellationToken cancellation)

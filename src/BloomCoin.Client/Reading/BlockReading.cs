@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Runtime.CompilerServices;
+using System.Text;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Client.Reading;
@@ -39,7 +40,19 @@ public static class BlockReading
         return final;
     }
 
+    /// <summary>Returns whether votes make the next block final. Without votes, a network can undo a block that counts as final.</summary>
+    public static async Task<bool> HasVotes(this IChainClient chain, CancellationToken cancellation = default) =>
+        (await chain.FindDefinition(cancellation))?.QuorumAt((await chain.GetTip(cancellation)).Height + 1) is not null;
+
+    /// <summary>Returns null on mainnet.</summary>
+    internal static async Task<NetworkDefinition?> FindDefinition(this IChainClient chain, CancellationToken cancellation) =>
+        (await chain.GetAmendments(cancellation)).Definition is { } json ? NetworkDefinition.Parse(Encoding.UTF8.GetBytes(json)) : null;
+
     internal static bool IsFinal(BlockSummary block) => block.Confirmations?.IsFinal != false;
+
+    internal static Block Parse(ReadOnlyMemory<byte> bytes) => Block.TryParse(bytes, out var block, out var violation)
+        ? block
+        : throw new InvalidDataException($"the node returned an invalid block: {violation}");
 
     /// <summary>
     /// Reads the blocks from a height to the tip that the chain has now, oldest first. Throws <see cref="ChainReorganisedException"/> if a reorganisation
@@ -50,8 +63,7 @@ public static class BlockReading
         var tip = await chain.GetTip(cancellation);
         await foreach (var batch in chain.ReadBatches(start, tip.Height, cancellation))
         {
-            foreach (var bytes in batch.Split())
-                yield return Block.TryParse(bytes, out var block, out var violation) ? block : throw new InvalidDataException($"the node returned an invalid block: {violation}");
+            foreach (var bytes in batch.Split()) yield return Parse(bytes);
         }
     }
 

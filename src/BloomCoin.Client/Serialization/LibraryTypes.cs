@@ -26,7 +26,7 @@ internal sealed class LibraryTypes(IEnumerable<ICodecSelector> selectors) : Type
         typeof(Payout), typeof(PayoutEstimate), typeof(PayoutPart), typeof(ReceiptProof), typeof(OrderStatus), typeof(WalletOrder),
         typeof(OrderDraft), typeof(Payee), typeof(PaymentFee), typeof(PaymentRequest), typeof(Purse), typeof(SpendableCoin),
         typeof(Block), typeof(BlockHeader), typeof(Transaction), typeof(TransactionInput), typeof(TransactionOutput),
-        typeof(Ballot), typeof(Vote), typeof(NetworkChange), typeof(NetworkChangeFacts), typeof(PaymentRow),
+        typeof(Ballot), typeof(Vote), typeof(NetworkChange), typeof(NetworkChangeFacts), typeof(PaymentRow), typeof(TablePosition),
     ];
 
     protected override void ConfigureInner(TypeManifestOptions options)

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
@@ -6,18 +7,57 @@ using BloomCoin.Chain;
 
 namespace BloomCoin.Wallet.Reading;
 
-/// <summary>Reads GET /payments.csv, and makes sure that the table is whole. A proxy can end a table after any row.</summary>
-/// <param name="node">The node.</param>
-/// <param name="after">The height before the first block; null to begin with block 0.</param>
-/// <param name="through">The height of the last block; null for no such limit.</param>
-/// <param name="from">The beginning of the period; null if it has none.</param>
-/// <param name="to">The end of the period; null if it has none.</param>
-internal sealed class PaymentTableReader(NodeReader node, int? after, int? through, string? from, string? to)
+/// <summary>The parameters of GET /payments.csv. Each given limit narrows the range.</summary>
+/// <param name="After">The position before the first block.</param>
+/// <param name="Through">The height of the last block.</param>
+/// <param name="From">The beginning of the period.</param>
+/// <param name="To">The end of the period.</param>
+internal sealed record TableQuery(TablePosition? After, int? Through = null, string? From = null, string? To = null)
 {
+    /// <summary>Whether the table has decimal commas, and semicolons between its cells.</summary>
+    public bool HasComma { get; init; }
+
+    /// <summary>Whether the node ends the table after a bounded number of blocks and bytes.</summary>
+    public bool IsPage { get; init; }
+
+    /// <summary>How many seconds the node may wait for a further final block.</summary>
+    public int? Wait { get; init; }
+
+    public char Separator => HasComma ? ';' : ',';
+
+    /// <summary>The first line of the table.</summary>
+    public string Columns => PaymentRow.Columns.Replace(',', Separator);
+
+    public string ToPath()
+    {
+        (string Name, string? Value)[] parameters =
+        [
+            ("after", After?.ToString()), ("through", Text(Through)), ("from", From), ("to", To), ("comma", HasComma ? "true" : null),
+            ("page", IsPage ? "true" : null), ("wait", Text(Wait)),
+        ];
+        var given = parameters.Where(one => one.Value is not null).Select(one => $"{one.Name}={Uri.EscapeDataString(one.Value!)}");
+        return $"payments.csv?{string.Join('&', given)}";
+
+        static string? Text(int? number) => number?.ToString(CultureInfo.InvariantCulture);
+    }
+}
+
+/// <summary>Reads one answer of GET /payments.csv, and makes sure that the table is whole. A proxy can end a table at any byte.</summary>
+internal sealed class PaymentTableReader(NodeReader node, TableQuery query)
+{
+    /// <summary>The header with the position that the row <c>end</c> will have.</summary>
+    private const string LastHeader = "Bloom-Last-Block";
+
     /// <summary>The most bytes to read for one line. A row has less than 2 KB, and the reader reads ahead.</summary>
     private const int MaxRead = 4 * BufferLength, BufferLength = 16 * 1024;
 
     private static readonly int Cells = PaymentRow.Columns.Split(',').Length;
+
+    /// <summary>Whether an answer that does not announce its last block is a failure. A node of 0.16.0 announces none.</summary>
+    public bool NeedsLast { get; init; }
+
+    /// <summary>The last block that the answer has announced; null before the answer, and if it has announced none.</summary>
+    public TablePosition? Last { get; private set; }
 
     /// <summary>Returns each row with its line. The last one has the kind <see cref="PaymentRow.End"/>, or else the read fails.</summary>
     public async IAsyncEnumerable<(PaymentRow Row, string Line)> Read([EnumeratorCancellation] CancellationToken cancellation)
@@ -25,21 +65,25 @@ internal sealed class PaymentTableReader(NodeReader node, int? after, int? throu
         await using var body = await Open(cancellation);
 
         // The node refuses a range whose end it lacks. Without an end, the range reaches to the present.
-        if (through is null && to is null && NodeLag.ReasonOf(body.Answer) is { } reason)
+        if (query is { Through: null, To: null, IsPage: false } && NodeLag.ReasonOf(body.Answer) is { } reason)
             throw new NodeException($"{reason}, so {node.Node} may lack the newest payments: ask another node, or name a last height");
+        if (body.Answer.Headers.TryGetValues(LastHeader, out var named) && TablePosition.TryParse(named.First(), out var last)) Last = last;
+        else if (NeedsLast) throw new NodeException($"{node.Node} sends no {LastHeader}: upgrade the node, or let a proxy pass the header");
 
         using var lines = new StreamReader(body, Encoding.UTF8, detectEncodingFromByteOrderMarks: false, BufferLength);
-        if (await ReadLine() != PaymentRow.Columns) throw body.Incomplete();
-        while (await ReadLine() is { } line && Parse(line) is { } row)
+        var columns = await ReadLine();
+        if (query.HasComma && columns == PaymentRow.Columns) throw Outdated("write decimal commas");
+        if (columns != query.Columns) throw body.Incomplete();
+        for (var line = await ReadLine(); line is not null && Parse(line) is { } row;)
         {
-            var isEnd = row.Kind == PaymentRow.End;
-            var isInRange = isEnd
-                ? row.Height >= (after ?? -1) && (to is null ? row.Height == (through ?? row.Height) : !(row.Height > through))
-                : row.Height > (after ?? -1);
-            if (!isInRange) throw new NodeException($"{node.Node} answers with other heights: a proxy or cache ignores the query");
-            if (isEnd && await ReadLine() is not null) break;
+            if (!IsInRange(row)) throw new NodeException($"{node.Node} answers with other heights: a proxy or cache ignores the query");
+
+            // Only the next line shows that the last cell of this one is whole.
+            var (next, isEnd) = (await ReadLine(), row.Kind == PaymentRow.End);
+            if (isEnd ? next is not null : next is null) break;
             yield return (row, line);
             if (isEnd) yield break;
+            line = next;
         }
 
         throw body.Incomplete();
@@ -51,10 +95,19 @@ internal sealed class PaymentTableReader(NodeReader node, int? after, int? throu
         }
     }
 
-    /// <summary>Returns null if a line is no row.</summary>
-    private static PaymentRow? Parse(string line)
+    private bool IsInRange(PaymentRow row)
     {
-        if (line.Split(',', Cells) is not
+        var after = query.After ?? TablePosition.Start;
+        if (row.Position is not { } end) return row.Height > after.Height;
+        var follows = end.Height > after.Height || (end.Height == after.Height && end.Block == (after.Block ?? end.Block));
+        var endsAsAsked = query.To is null ? end.Height == (query.Through ?? end.Height) : !(end.Height > query.Through);
+        return follows && endsAsAsked && end == (Last ?? end);
+    }
+
+    /// <summary>Returns null if a line is no row.</summary>
+    private PaymentRow? Parse(string line)
+    {
+        if (line.Split(query.Separator, Cells) is not
             [var height, var item, var time, var kind, var txid, var output, var payer, var payee, _, var units, var reference, _])
         {
             return null;
@@ -83,12 +136,19 @@ internal sealed class PaymentTableReader(NodeReader node, int? after, int? throu
         static Hash256? Hash(string cell) => cell == "" ? null : Hash256.Parse(cell);
     }
 
-    private Task<AnswerBody> Open(CancellationToken cancellation)
+    private async Task<AnswerBody> Open(CancellationToken cancellation)
     {
-        (string Name, string? Value)[] range = [("after", Text(after)), ("through", Text(through)), ("from", from), ("to", to)];
-        var query = range.Where(one => one.Value is not null).Select(one => $"{one.Name}={Uri.EscapeDataString(one.Value!)}");
-        return node.Open(new($"payments.csv?{string.Join('&', query)}", AnswerType.Table), cancellation);
-
-        static string? Text(int? height) => height?.ToString(CultureInfo.InvariantCulture);
+        try
+        {
+            return await node.Open(new(query.ToPath(), AnswerType.Table), cancellation);
+        }
+        catch (NodeException refusal) when (query.After?.Block is not null && refusal.Status == HttpStatusCode.BadRequest
+            && refusal.Message.StartsWith("after is missing", StringComparison.Ordinal))
+        {
+            throw Outdated("check the block of a position");   // a node of 0.16.0 takes only a height
+        }
     }
+
+    /// <summary>Returns a failure that is no refusal, because the next gateway of a rollout may be new enough.</summary>
+    private NodeException Outdated(string ability) => new($"the node at {node.Node} cannot {ability}: upgrade it");
 }

@@ -64,6 +64,8 @@ internal static class ApiSchemas
             if (parameter.Schema is not OpenApiSchema schema) continue;
             var place = (operation.OperationId, parameter.Name);
             if (place is ("listPeers", "sort")) schema.Type = JsonSchemaType.String | JsonSchemaType.Integer;
+            if (place is ("exportPayments", "after"))
+                (schema.Type, schema.Minimum) = (JsonSchemaType.String | JsonSchemaType.Integer, "-1");
             if (place is ("exportStatement" or "exportHistory" or "exportPayments", "from" or "to")) schema.Format = "date";
         }
     }

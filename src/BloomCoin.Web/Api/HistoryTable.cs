@@ -5,6 +5,7 @@ using System.Text.RegularExpressions;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Client;
+using BloomCoin.Client.Reading;
 using BloomCoin.Keys;
 
 namespace BloomCoin.Web.Api;

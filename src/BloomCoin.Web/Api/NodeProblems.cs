@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Text.RegularExpressions;
 using BloomCoin.Abstractions;
+using BloomCoin.Client;
 using BloomCoin.Client.Connection;
 using BloomCoin.Keys;
 using BloomCoin.Web.Access;
@@ -43,15 +44,28 @@ internal sealed partial class NodeProblems(TimeProvider time, ILogger<NodeProble
         if (status == StatusCodes.Status503ServiceUnavailable) detail ??= await ExplainSilence(httpContext);
         var request = Describe(httpContext.Request);
         if (status == StatusCodes.Status500InternalServerError) LogFailed(log, exception, request);
-        if (status == StatusCodes.Status503ServiceUnavailable)
-        {
-            var second = time.GetUtcNow().ToUnixTimeSeconds();
-            if (Interlocked.Exchange(ref _loggedSecond, second) != second)
-                LogUnavailable(log, request, exception.GetType().Name, exception.Message);
-        }
-
+        if (status == StatusCodes.Status503ServiceUnavailable) LogOutage(request, exception);
         await TypedResults.Problem(detail, statusCode: status).ExecuteAsync(httpContext);
         return true;
+    }
+
+    /// <summary>
+    /// Closes the connection of an answer that meets an outage after it has begun, because nothing else can tell the client then. The
+    /// framework would log the outage as an unhandled exception.
+    /// </summary>
+    public async Task CutBegunAnswer(HttpContext context, RequestDelegate next)
+    {
+        try
+        {
+            await next(context);
+        }
+        catch (Exception failure) when (context.Response.HasStarted
+            && (failure is LimitExceededException || Convert(failure, context.Request).Status == StatusCodes.Status503ServiceUnavailable))
+        {
+            var hasLeft = failure is OperationCanceledException || context.RequestAborted.IsCancellationRequested;
+            if (!hasLeft) LogOutage(Describe(context.Request), failure);
+            context.Abort();
+        }
     }
 
     /// <summary>Answers a request that was not carried out, because too many others wait.</summary>
@@ -84,6 +98,13 @@ internal sealed partial class NodeProblems(TimeProvider time, ILogger<NodeProble
             ? TypedResults.Problem(JsonRequired, statusCode: StatusCodes.Status415UnsupportedMediaType).ExecuteAsync(context)
             : next(context);
 
+    private void LogOutage(string request, Exception failure)
+    {
+        var second = time.GetUtcNow().ToUnixTimeSeconds();
+        if (Interlocked.Exchange(ref _loggedSecond, second) != second)
+            LogUnavailable(log, request, failure.GetType().Name, failure.Message);
+    }
+
     private static string Describe(HttpRequest request) => $"{request.Method} {request.Path.ToUriComponent()}";
 
     private static (int Status, string? Detail) Convert(Exception exception, HttpRequest request) => exception switch
@@ -92,6 +113,7 @@ internal sealed partial class NodeProblems(TimeProvider time, ILogger<NodeProble
         StoreUnavailableException => (
             StatusCodes.Status503ServiceUnavailable,
             request.HttpContext.Has(Right.Operate) ? exception.Message : $"{NodeHealth.StoreFails}; repeat the request"),
+        ChainReorganisedException => (StatusCodes.Status503ServiceUnavailable, $"{exception.Message}; repeat the request"),
         SignerException => (StatusCodes.Status503ServiceUnavailable, ApprovalReport.AgentDown.Refusal),
         NodeUnreachableException or OrleansException or TimeoutException or OperationCanceledException => (StatusCodes.Status503ServiceUnavailable, null),
         _ => (StatusCodes.Status500InternalServerError, null),

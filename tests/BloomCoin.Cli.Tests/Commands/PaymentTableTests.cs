@@ -2,15 +2,17 @@ using System.Text.RegularExpressions;
 using BloomCoin.Chain;
 using BloomCoin.Cli.Tests.Fakes;
 using BloomCoin.Cli.Tests.Proxies;
+using BloomCoin.Client;
 using BloomCoin.Testing;
 using CsCheck;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Time.Testing;
 
 namespace BloomCoin.Cli.Tests.Commands;
 
 /// <summary>GET /payments.csv, bloom payments and <see cref="NodeApi.ReadPayments"/>. Blocks are a minute apart.</summary>
-public sealed class PaymentTableTests : IAsyncLifetime
+public sealed partial class PaymentTableTests : IAsyncLifetime
 {
     private static readonly Hash256 Alice = TestBlocks.Alice, Bob = TestBlocks.Bob, Carol = DoubleSha256.Of("carol"u8);
 
@@ -28,12 +30,15 @@ public sealed class PaymentTableTests : IAsyncLifetime
 
     private static Hash256 First => Network.GenesisTransaction!.Id;
 
+    private FakeTimeProvider Clock => (FakeTimeProvider)_server.Services.GetRequiredService<TimeProvider>();
+
     private string Path => _app.PathOf("payments.csv");
 
     public async ValueTask InitializeAsync()
     {
         _node.Owned[Alice] = [new(new(First, 1), 1000, 0, IsCoinbase: false)];
         _node.Owned[Bob] = [new(new(First, 0), 500, 0, IsCoinbase: false)];
+        _node.Amendments = new(NetworkDefinition.Devnet.ToJson(), [], [], null, null);   // it has signers from the start too
         _server = await NodeServer.Start(
             _node, hasDashboard: false, network: Network, settings: web => web with { IsFromOwnUser = _ => true });
         _app.Variables["BLOOM_NODE"] = _server.Address;
@@ -57,6 +62,7 @@ public sealed class PaymentTableTests : IAsyncLifetime
             var (random, unspent) = (new PCG(1, seed), new Dictionary<OutPoint, TransactionOutput>());
             _chain.RemoveRange(1, _chain.Count - 1);
             _node.Rewind(1);
+            _node.Owned.Clear();
             Apply(Network.GenesisTransaction!);
             List<Dictionary<Hash256, long>> balances = [Sum(unspent.Values.Select(one => (one.Address, (long)one.Amount)))];
             for (var blocks = random.Next(10); blocks > 0; blocks--)
@@ -77,13 +83,25 @@ public sealed class PaymentTableTests : IAsyncLifetime
 
             // Two tables that meet at any height have the rows of the whole one.
             var earlier = await Read(through: (int)random.Next((uint)_chain.Count));
-            Assert.Equal(rows, [.. earlier[..^1], .. await Read(after: earlier[^1].Height)]);
+            Assert.Equal(rows, [.. earlier[..^1], .. await _api.ReadPayments(earlier[^1].Position!.Value).ToListAsync(Cancellation)]);
+
+            // Both followers have the same rows.
+            using var proxy = Proxy();
+            using var api = proxy.Connect();
+            Assert.Equal(rows, await Follow(api.FollowAllPayments()));
+            Assert.Equal(rows.Where(row => row.Height > 0 || row.Item is null), await Follow(_node.FollowAllPayments(new(0, null))));
             Assert.Equal(rows.Count, rows.DistinctBy(row => (row.Height, row.Item)).Count());
 
             Transaction Apply(Transaction transaction)
             {
                 foreach (var input in transaction.Inputs) unspent.Remove(input.Spends);
-                foreach (var (index, output) in transaction.Outputs.Index()) unspent.Add(new(transaction.Id, (uint)index), output);
+                foreach (var (index, output) in transaction.Outputs.Index())
+                {
+                    unspent.Add(new(transaction.Id, (uint)index), output);
+                    _node.Owned.TryAdd(output.Address, []);
+                    _node.Owned[output.Address].Add(new(new(transaction.Id, (uint)index), output.Amount, 0, IsCoinbase: false));
+                }
+
                 return transaction;
             }
         }, iter: 100, threads: 1);
@@ -114,9 +132,15 @@ public sealed class PaymentTableTests : IAsyncLifetime
                 $"1,4,2026-01-01T00:01:00Z,cancelled,{cancellation.Id},,{Alice},,0.00000000,0,,",
                 $"1,5,2026-01-01T00:01:00Z,signers,{change.Id},,{Alice},,0.00000000,0,,",
                 $"1,6,2026-01-01T00:01:00Z,fee,{change.Id},,{Alice},,0.00000001,1,,",
-                "1,,2026-01-01T00:01:00Z,end,,,,,0.00000000,0,,",
+                $"1,,2026-01-01T00:01:00Z,end,{_chain[1].Hash},,,,0.00000000,0,,",
             ],
             await File.ReadAllLinesAsync(Path, Cancellation));
+
+        Assert.Equal((0, 0), (await _app.Run("payments", Path, "--comma"), await _app.Run("payments", Path, "--comma")));
+        var lines = await File.ReadAllLinesAsync(Path, Cancellation);
+        Assert.Equal(PaymentRow.Columns.Replace(',', ';'), lines[0]);
+        Assert.Equal(
+            $"1;2;2026-01-01T00:01:00Z;payment;{payment.Id};0;{Alice};{Carol};0,00001200;1200;\"\"\"=1\\u003B2\"\"\";\"''=1;2\"", lines[5]);
     }
 
     [Fact]
@@ -208,6 +232,15 @@ public sealed class PaymentTableTests : IAsyncLifetime
         Assert.Equal((0, 0, 2), (await _app.Run("payments", Path), await _app.Run("payments", Path), await _app.Run("payments", "-")));
         await File.WriteAllTextAsync(Path, "a key", Cancellation);
         Assert.Equal((1, "a key"), (await _app.Run("payments", Path), await File.ReadAllTextAsync(Path, Cancellation)));
+        await File.WriteAllTextAsync(Path, "", Cancellation);
+        Assert.Equal(0, await _app.Run("payments", Path));
+    }
+
+    [Fact, NeedsLinux("mkfifo")]
+    public async Task A_named_pipe_is_no_empty_file()
+    {
+        await using (var make = Testing.Processes.ChildProcess.StartCommand("mkfifo", ["mkfifo", Path])) Assert.Equal(0, await make.Exit());
+        Assert.Equal(1, await _app.Run("payments", Path));
     }
 
     [Fact]
@@ -223,14 +256,58 @@ public sealed class PaymentTableTests : IAsyncLifetime
         await Assert.ThrowsAsync<NodeException>(() => Read());
     }
 
-    [Fact]
-    public async Task Blocks_without_rows_do_not_leave_the_answer_silent()
+    [Fact]   // the blocks that are read have one chain, but first not that of the position, and then not that of the end
+    public async Task A_table_gets_no_end_unless_its_blocks_lead_from_the_position_to_the_announced_block()
     {
-        while (_chain.Count < 9) Append([Transaction.CreateCoinbase(_chain.Count, 0, Bob)]);
-        _node.BeforeBlocks = _ => ((FakeTimeProvider)_server.Services.GetRequiredService<TimeProvider>()).Advance(TimeSpan.FromSeconds(5));
-        var table = await _http.GetStringAsync("api/v1/payments.csv", Cancellation);
-        Assert.StartsWith("008,", table.Split("\r\n")[^2], StringComparison.Ordinal);
+        foreach (var kept in (int[])[1, 3])
+        {
+            AppendRewards(3, final: 3);
+            _node.BeforeBlocks = _ =>
+            {
+                _node.BeforeBlocks = null;
+                _chain.RemoveRange(kept, _chain.Count - kept);
+                _node.Rewind(kept);
+                while (_chain.Count < 4) Append([Transaction.CreateCoinbase(_chain.Count, 9, Bob)], nonce: (uint)kept);
+            };
+            using var answer = await _http.GetAsync($"api/v1/payments.csv?after={PositionAt(1)}", Cancellation);
+            Assert.Equal(System.Net.HttpStatusCode.ServiceUnavailable, answer.StatusCode);
+        }
+    }
+
+    [Fact]
+    public async Task Blocks_without_rows_have_milestones_that_only_the_file_shows()
+    {
+        while (_chain.Count < 10_002) Append([Transaction.CreateCoinbase(_chain.Count, 0, Bob)]);
+        Assert.Equal(0, await _app.Run("payments", Path, "--after", "9990"));
+        var lines = await File.ReadAllLinesAsync(Path, Cancellation);
+        Assert.Equal(["10000,,2026-01-07T22:40:00Z,milestone,,,,,0.00000000,0,,"], lines[1..^1]);
+
+        using var proxy = Proxy();
+        using var api = proxy.Connect();
+        var end = Assert.Single(await Read(after: 9990));
+        Assert.Equal(end, Assert.Single(await Follow(api.FollowAllPayments(PositionAt(9990)))));
+        Assert.Equal(end, Assert.Single(await Follow(_node.FollowAllPayments(PositionAt(9990)))));
+    }
+
+    [Fact]
+    public async Task A_stopping_node_finishes_the_table()
+    {
+        AppendRewards(8, final: 8);
+        _node.BeforeBlocks = start =>
+        {
+            if (start == 3) _server.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+            if (start == 6) Clock.Advance(TimeSpan.FromSeconds(24));
+        };
         Assert.Equal(8, (await Read())[^1].Height);
+    }
+
+    [Fact]
+    public async Task A_table_that_meets_an_outage_half_way_is_cut_with_one_warning()
+    {
+        AppendRewards(8, final: 8);
+        _node.BeforeBlocks = start => _ = start < 3 ? start : throw new Abstractions.StoreUnavailableException("the database restarts");
+        await Assert.ThrowsAsync<NodeException>(() => Read());
+        Assert.StartsWith("Warning: GET /api/v1/payments.csv failed because a part", Assert.Single(_server.Log), StringComparison.Ordinal);
     }
 
     private static TransactionOutput[] Reference(string text) =>

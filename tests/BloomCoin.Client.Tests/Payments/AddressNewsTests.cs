@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
 using System.Threading.Channels;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
@@ -106,6 +108,31 @@ public sealed class AddressNewsTests
         await Expect(streams, "Final 500 INV-1");
 
         Assert.Equal(3 + 4 + 3, _chain.Node.Calls - before);
+    }
+
+    [Fact]
+    public async Task Followers_that_start_together_take_turns_from_their_first_call()
+    {
+        var (open, most, counter) = (0, 0, new Lock());
+        var node = Watched<IBloomClient>.Of(_chain.Node, (name, part) =>
+            name == "get_Chain" ? Watched<IChainClient>.Of(_chain.Node, Count) : part);
+
+        var starts = Enumerable.Range(0, 1000)
+            .Select(_ => new PaymentFollower(node, Shop, _time).FindStart(PaymentPosition.At(0), Cancellation));
+
+        Assert.Single((await Task.WhenAll(starts)).Distinct());
+        Assert.InRange(most, 1, Turns.MaxQueries);
+
+        object Count(string name, object call) => call is Task<ChainTip> tip ? Await(tip) : Await((Task<BlockSummary[]>)call);
+
+        async Task<T> Await<T>(Task<T> call)
+        {
+            lock (counter) most = Math.Max(most, ++open);
+            await Task.Yield();
+            var answer = await call;
+            lock (counter) open--;
+            return answer;
+        }
     }
 
     [Fact]
@@ -252,5 +279,19 @@ public sealed class AddressNewsTests
         _log.Publish(new TipMoved(_chain.Node.Best.Count - 1, _chain.Node.Best[^1], Added: 1, Undone: 0, transactions.Length + 1));
     }
 
-    /// <summary>Events for one reader, who waits for more.</summary>
+    /// <summary>Passes each answer of an interface through a function.</summary>
+    [SuppressMessage("Performance", "CA1852", Justification = "DispatchProxy derives from it.")]
+    private class Watched<T> : DispatchProxy
+    {
+        private Func<MethodInfo, object?[]?, object> _call = null!;
+
+        public static T Of(T inner, Func<string, object, object> watch)
+        {
+            var proxy = Create<T, Watched<T>>();
+            ((Watched<T>)(object)proxy!)._call = (method, arguments) => watch(method.Name, method.Invoke(inner, arguments)!);
+            return proxy;
+        }
+
+        protected override object Invoke(MethodInfo? targetMethod, object?[]? args) => _call(targetMethod!, args);
+    }
 }

@@ -24,6 +24,8 @@ public sealed partial class TextValueTests
         Check(new TransactionPlace(2500, 1), "2500:1");
         Check(new EventPosition(Guid.AllBitsSet, 9), $"{Guid.AllBitsSet:N}-9");
         Check(new PaymentPosition(3, 4, Bob), $"3-4-{Bob}");
+        Check(new TablePosition(3, Bob), $"3:{Bob}");
+        Check(TablePosition.Start, "-1");
         Check(new BlockName(12, default), "12");
         Check(PaymentFee.PerByte(2), "2 units/byte");
         Check(PaymentFee.Fixed(500), "500 units");

@@ -33,7 +33,7 @@ public static class BackupCommand
         {
             var network = await node.Get("network", ApiJson.Default.NetworkFacts, cancellation);
             var former = await ReadLabel(path, cancellation);
-            if (Path.Exists(path) && former?.Genesis != network.Genesis)
+            if (!WholeFile.IsVacant(path) && former?.Genesis != network.Genesis)
                 return context.End(ExitCode.Refused, $"{path} exists and is no intact backup of {network.Name}: choose another name, or delete it");
             var least = former?.Height ?? 0;
             var label = await Save(node, path, least, cancellation);
