@@ -1,8 +1,9 @@
 using System.Reflection;
+using System.Security.Cryptography;
 
 namespace BloomCoin.Node.Tests.Documentation;
 
-/// <summary>The service of docs/service.md, built from the packages.</summary>
+/// <summary>The service of docs/accounts.md, built from the packages.</summary>
 public sealed class BuiltService : IAsyncLifetime
 {
     private static readonly string[] Libraries = ["Api", "Chain", "Phases", "Keys", "Wallet", "Abstractions", "Client"];
@@ -13,7 +14,7 @@ public sealed class BuiltService : IAsyncLifetime
     public static string Tables => File.ReadAllText(RepositoryFile.Path("docs", "samples", "service", "tables.sql"));
 
     public ChildProcess Start(params string[] arguments) =>
-        ChildProcess.StartCommand("service", ["dotnet", "out/service.dll", .. arguments], _folder.FullName);
+        ChildProcess.StartCommand("service", ["dotnet", "out/service.dll", "--Secret=accounts.secret", .. arguments], _folder.FullName);
 
     public ValueTask DisposeAsync()
     {
@@ -32,6 +33,7 @@ public sealed class BuiltService : IAsyncLifetime
             "pack", "libraries.slnx", "-c", configuration, "--no-build", "-o", "packages", $"-p:NuspecOutputPath={_folder}/specifications/",
             "-m:1", "--disable-build-servers");
 
+        await File.WriteAllTextAsync($"{_folder}/accounts.secret", $"{RandomNumberGenerator.GetHexString(64)}\n");
         var cache = (await DotNet("nuget", "locals", "global-packages", "--list")).Split(':', 2)[1].Trim();
         var project = ConsoleProject.With("""<PackageReference Include="BloomCoin.Client" Version="*" />""");
         var source = _folder.CreateSubdirectory("service");

@@ -13,12 +13,14 @@ using Npgsql;
 
 namespace BloomCoin.Node.Tests.Documentation;
 
-/// <summary>Runs the service of docs/service.md.</summary>
+/// <summary>Runs the service of docs/accounts.md.</summary>
 [Trait("Needs", "Time"), Collection(SiloCluster.OneAtATime), Trait("Needs", "PostgreSQL"), Trait("Part", "Shipping")]
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
-public sealed class ServicePageTests(PostgreSqlServer server, BuiltService service) : IClassFixture<BuiltService>, IDisposable
+public sealed partial class ServicePageTests(PostgreSqlServer server, BuiltService service) : IClassFixture<BuiltService>, IDisposable
 {
     private const int Orders = 200;
+
+    private const string Booked = "FROM books WHERE reference IS NOT NULL";
 
     private readonly HttpClient _http = new();
 
@@ -75,7 +77,7 @@ public sealed class ServicePageTests(PostgreSqlServer server, BuiltService servi
 
         ChildProcess StartReplica(string url) => service.Start(
             $"--urls={url}", $"--Database={own};Maximum Pool Size=8", $"--Key={network.KeyPath(0)}",
-            $"--Account={account.Address}", $"--Bloom:Client:ConnectionString={chain}");
+            $"--Bloom:Client:ConnectionString={chain}");
 
         async Task<long> Count(string rows) => (long)(await Sql($"SELECT count(*) FROM {rows}"))!;
 
@@ -143,7 +145,7 @@ public sealed class ServicePageTests(PostgreSqlServer server, BuiltService servi
 
         ChildProcess StartReplica(string url, string login) => service.Start(
             $"--urls={url}", $"--Database={pair.Both};Username={login};Host Recheck Seconds=1", $"--Key={network.Files.KeyPath(Sealer)}",
-            $"--Account={account.Address}", $"--Bloom:Client:Gateways:0={network[Reader].Ports.ClientAddress}");
+            $"--Bloom:Client:Gateways:0={network[Reader].Ports.ClientAddress}");
 
         Task AwaitPaid(string database, int orders) => Eventually.True($"{orders} orders are paid and booked", async () =>
         {
@@ -164,7 +166,7 @@ public sealed class ServicePageTests(PostgreSqlServer server, BuiltService servi
         await RunUntilBooked(2);
         await Sql.Run(own, $"""
             DELETE FROM outbox WHERE id = 'INV-2'; {Insert([scene.Order(3)])}; UPDATE outbox SET txid = 'lost' WHERE id = 'INV-3';
-            INSERT INTO books VALUES ('lost:1', 'INV-3', 3)
+            INSERT INTO books VALUES ('lost:1', 'payer', 'payee', 'INV-3', 3)
             """);
 
         var steps = (await File.ReadAllTextAsync(RepositoryFile.Path("docs", "recovery.md"))).Split("## Applications after a restore")[1];
@@ -178,7 +180,8 @@ public sealed class ServicePageTests(PostgreSqlServer server, BuiltService servi
         {
             await using var replica = StartAlone(scene, own);
             await AwaitEmptyOutbox(replica, own);
-            await Eventually.True("all orders are booked", async () => orders.Equals(await Sql.Run(own, "SELECT count(*) FROM books")));
+            await Eventually.True("all orders are booked", async () => orders.Equals(await Sql.Run(own, $"SELECT count(*) {Booked}")));
+            Assert.Equal(orders * (orders + 1) / 2, await Sql.Run(own, $"SELECT units FROM balances WHERE address = '{scene.Account}'"));
         }
     }
 
@@ -219,7 +222,7 @@ public sealed class ServicePageTests(PostgreSqlServer server, BuiltService servi
         await using var holder = NpgsqlDataSource.Create(own);
         await using (var hold = holder.CreateCommand("SELECT pg_advisory_lock(1)")) await hold.ExecuteNonQueryAsync();
         await using var replica = StartAlone(scene, $"{own};Command Timeout=0");
-        await Eventually.True("the first order is booked", async () => await Sql.Run(own, "SELECT count(*) FROM books") is 1L);
+        await Eventually.True("the first order is booked", async () => await Sql.Run(own, $"SELECT count(*) {Booked}") is 1L);
 
         await Sql.Run(own, Insert([scene.Order(2)]));
         await Eventually.True("only the first order is open", async () =>
@@ -246,19 +249,23 @@ public sealed class ServicePageTests(PostgreSqlServer server, BuiltService servi
     }
 
     [Fact]
-    public async Task It_stores_its_network_and_neither_pays_nor_books_at_a_node_of_another_one()
+    public async Task It_stores_its_network_and_its_secret_and_neither_pays_nor_books_with_others()
     {
         await using var scene = new PayingKey();
         await scene.Start();
         var own = await server.CreateDatabase();
         await Sql.Run(own, $"{BuiltService.Tables} {Insert([scene.Order(1)])}");
         await using (var first = StartAlone(scene, own)) await AwaitEmptyOutbox(first, own);
-        Assert.Equal(64, await Sql.Run(own, "SELECT length(genesis) FROM network"));
+        var genesis = await Sql.Run(own, "SELECT genesis FROM network");
 
-        await Sql.Run(own, "UPDATE network SET genesis = 'other'; DELETE FROM books; UPDATE follower SET position = '0'");
+        await Sql.Run(own, "UPDATE network SET genesis = 'other'; TRUNCATE books, balances; UPDATE follower SET position = '-1'");
         await Sql.Run(own, Insert([scene.Order(2)]));
         await using var second = StartAlone(scene, own);
         Assert.Equal((1, true), (await second.Exit(), second.Says("the database belongs to the network other")));
+
+        await Sql.Run(own, $"UPDATE network SET genesis = '{genesis}', accounts = 'other'");
+        await using var third = StartAlone(scene, own);
+        Assert.Equal((1, true), (await third.Exit(), third.Says("the database belongs to another secret")));
         Assert.Equal(0L, await Sql.Run(own, "SELECT count(*) FROM books"));
         await scene.AssertPaidOnce(orders: 1);
     }
@@ -273,7 +280,7 @@ public sealed class ServicePageTests(PostgreSqlServer server, BuiltService servi
         + string.Join(',', payees.Select(payee => $"('{payee.Reference}', '{JsonSerializer.Serialize(payee)}')"));
 
     private ChildProcess StartAlone(PayingKey scene, string database) => service.Start(
-        "--urls=http://127.0.0.1:0", $"--Database={database}", $"--Key={scene.KeyPath}", $"--Account={scene.Account}",
+        "--urls=http://127.0.0.1:0", $"--Database={database}", $"--Key={scene.KeyPath}",
         $"--Bloom:Client:Gateways:0={scene.Node.Ports.ClientAddress}");
 
     private async Task<HttpStatusCode> Status(string url)
