@@ -151,7 +151,7 @@ public sealed partial class PaymentTableTests
         };
     }
 
-    private Transaction Reward(TransactionOutput[] outputs) =>
+    private Transaction Reward(IReadOnlyList<TransactionOutput> outputs) =>
         Transaction.Create([new(new(default, (uint)_chain.Count), default)], outputs);
 
     private TablePosition PositionAt(int height) => new(height, _chain[height].Hash);
