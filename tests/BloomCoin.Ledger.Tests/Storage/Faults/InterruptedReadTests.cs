@@ -118,6 +118,7 @@ public sealed class InterruptedReadTests : IAsyncLifetime
             (nameof(Hash256), _) => _chain[^1].Hash,
             (nameof(OutPoint), _) => new OutPoint(Change.Id, 1),
             (nameof(PayerClaim), _) => new PayerClaim(Payer, 1),
+            (nameof(PayerNames), _) => new PayerNames(Payer, [1]),
             (nameof(Int32), "start") => 1,
             (nameof(Int32), _) => 3,
             (nameof(String), _) => "",
