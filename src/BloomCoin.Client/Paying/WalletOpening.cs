@@ -42,6 +42,9 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
 
     public string? Symbol { get; private set; }
 
+    /// <summary>A client's gateways are silos of one node.</summary>
+    public bool IsOneNode => true;
+
     public async Task<(string Name, string Genesis)> GetNetwork(CancellationToken cancellation)
     {
         var identity = await Translate(_known.GetIdentity(cancellation));
