@@ -50,8 +50,9 @@ url() {
     echo "http://127.0.0.1:$http"
 }
 
-# Makes the demo network and its database once. The app host may have made the network.
+# Makes the demo network and its database once. A chain begins only once, so a network of which no member has data is replaced.
 make_demo() {
+    has_database demo || compgen -G "$folder/node-?" >/dev/null || rm -rf "$demo"
     { [ -d "$demo" ] && has_database demo; } || new_database demo
     [ ! -d "$demo" ] || return 0
     rm -rf "$folder/run/demo" "$folder"/node-?

@@ -11,10 +11,10 @@ internal sealed class DemoCluster(IDistributedApplicationBuilder builder, DemoOp
 
     private int _nextPort = options.Port ?? 18400;
 
-    /// <summary>The definition and the keys. They stay, and <c>./dev cluster</c> has the same.</summary>
-    private string NetworkFolder => Path.Combine(_root, options.Folder, "demo");
+    /// <summary>The definition and the keys.</summary>
+    private string NetworkFolder => Path.Combine(RunFolder, "demo");
 
-    /// <summary>The files of this run. Each run begins a new chain, because a container's database does not stay either.</summary>
+    /// <summary>The files of this run. Each run creates a new network, because a container's database does not stay.</summary>
     private string RunFolder => Path.Combine(_root, options.Folder, $"apphost{options.Port}");
 
     public async Task Add()
@@ -28,7 +28,7 @@ internal sealed class DemoCluster(IDistributedApplicationBuilder builder, DemoOp
 
         var token = builder.AddParameter("dashboard-token", _token, secret: true);
         var payer = builder.AddParameter("payments-token", NewToken(), secret: true);
-        var network = Directory.Exists(NetworkFolder) ? null : builder.AddProject<Projects.BloomCoin_Cli>("network")
+        var network = builder.AddProject<Projects.BloomCoin_Cli>("network")
             .WithArgs("network", "new", NetworkFolder, $"@{Path.Combine(_root, "deploy", "local", "demo-network.rsp")}");
 
         foreach (var silo in compute) AddSilo(silo, "Compute").WithSetting("Mining:KeyFile", Key("sealer-1"));
@@ -67,9 +67,9 @@ internal sealed class DemoCluster(IDistributedApplicationBuilder builder, DemoOp
     }
 
     private IResourceBuilder<ProjectResource> AddNode(
-        Member member, IResourceBuilder<ParameterResource> token, IResourceBuilder<IResource>? network)
+        Member member, IResourceBuilder<ParameterResource> token, IResourceBuilder<IResource> network)
     {
-        var node = builder.AddProject<Projects.BloomCoin_Node>(member.Name, launchProfileName: null)
+        return builder.AddProject<Projects.BloomCoin_Node>(member.Name, launchProfileName: null)
             .WithSetting("Network", Path.Combine(NetworkFolder, "network.json"))
             .WithSetting("DataDirectory", Path.Combine(RunFolder, member.Name))
             .WithSetting("Cluster:SiloName", member.Name)
@@ -88,8 +88,8 @@ internal sealed class DemoCluster(IDistributedApplicationBuilder builder, DemoOp
             .WithEnvironment(context => UseCollector(context.EnvironmentVariables))
             .WithHttpHealthCheck("/health/ready")
             .WithUrlForEndpoint("http", link => (link.Url, link.DisplayText) = (member.Url, "Live view"))
-            .WithUrl($"{member.Url}/dashboard/login#{_token}", "Orleans dashboard");
-        return network is null ? node : node.WaitForCompletion(network);
+            .WithUrl($"{member.Url}/dashboard/login#{_token}", "Orleans dashboard")
+            .WaitForCompletion(network);
     }
 
     /// <summary>Sends the log, traces and metrics to Aspire's dashboard.</summary>

@@ -4,7 +4,7 @@ using static System.FormattableString;
 
 namespace BloomCoin.Keys;
 
-/// <summary>The file that lets the only founder of a new network begin its chain, once (spec/finality 4.4).</summary>
+/// <summary>The file that lets one founder of a new network begin its chain, once (spec/finality 4.5).</summary>
 /// <remarks>The file records its own identity, so that a copy permits nothing, such as one in a backup of the network's folder.</remarks>
 internal static class FirstStartFile
 {

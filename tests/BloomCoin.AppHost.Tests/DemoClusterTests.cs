@@ -109,7 +109,7 @@ public sealed class DemoClusterTests : IDisposable
         using var payee = PrivateKey.Generate();
         await using var bloom = ChildProcess.StartCommand(
             "bloom", ["dotnet", BuiltProgram.Of("Cli", "bloom"), "pay", "demo/treasury.key", $"{payee.Address}", "1.5", "--wait"],
-            _folder.FullName, [("BLOOM_NODE", Gateway)]);
+            $"{_folder}/apphost{_port}", [("BLOOM_NODE", Gateway)]);
         Assert.Matches(@"final +yes", (await bloom.ExitAndLines()).Lines);
     }
 

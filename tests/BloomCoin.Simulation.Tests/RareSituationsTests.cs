@@ -72,6 +72,44 @@ public sealed class RareSituationsTests : IDisposable
         Pay(A, B);
     }
 
+    [Theory, InlineData(2, 2), InlineData(3, 2), InlineData(3, 3), InlineData(4, 3), InlineData(7, 5)]
+    public void A_quorum_on_empty_stores_makes_no_block_whatever_its_operators_resume(int sealers, int emptied)
+    {
+        Create(sealers, others: 0);
+        Await("block 1 is final without a payment", () => _nodes.TrueForAll(node => node.Database.State.FinalHeight > 0));
+        _nodes.ForEach(node => node.Stop());
+        var empty = _nodes[..emptied];
+        empty.ForEach(node => node.Database.Replace(new StoreState()));
+        empty.ForEach(node => node.Start());
+        Await("they run", () => empty.TrueForAll(node => node.Running is not null));
+
+        _payers.PayNew(A);
+        empty.ForEach(node => node.Running!.Every(TimeSpan.FromSeconds(10), node.Running.Voting.Resume));
+        _world.Time.RunUntil(() => false, _world.Time.Elapsed + TimeSpan.FromMinutes(1));
+
+        Assert.All(empty, node => Assert.Equal(0, node.Database.State.Tip!.Height));
+        Assert.All(empty, node => Assert.Contains(node.Running!.Conditions.Active, one => one.Kind == ConditionKind.SealerWaits));
+    }
+
+    [Fact]
+    public void Sealers_that_start_long_before_and_after_the_one_with_the_file_go_on_with_its_block()
+    {
+        Create(sealers: 3, others: 0);
+        A.Stop();
+        Await("B runs", () => B.Running is not null);
+        var payment = _payers.PayNew(B);
+        AssertWaits(payment);
+        C.Stop();
+
+        A.Start();
+        AwaitFinal(payment, A, B);
+        C.Start();
+        Await("C votes", () => C.Running?.Writer.End.IsSealingHeld == false);
+        A.Stop();
+
+        Pay(B, C);
+    }
+
     [Fact]
     public void New_sealers_on_the_backup_of_the_founder_make_the_next_block_final()
     {

@@ -17,7 +17,7 @@ internal sealed record SealerWait(WaitCause Cause, DateTimeOffset Since)
     /// <summary>Whether the key has never voted with this store, as with the backup of another node.</summary>
     public bool IsKeyNew { get; init; }
 
-    /// <summary>Whether the key is the only founder's, and has got the permission to begin the chain on this empty store.</summary>
+    /// <summary>Whether the key is a founder's, and has got the permission to begin the chain on this empty store.</summary>
     public bool IsFirstStart { get; init; }
 
     /// <summary>Whether the only doubt is a long stop of the only sealer, which a rollback of its disk would look like.</summary>

@@ -18,7 +18,7 @@ public interface ISealerClient
     /// <inheritdoc cref="IFinalityGrain.FindFirstStart"/>
     Task<FirstStart> FindFirstStart(CancellationToken cancellation = default);
 
-    /// <summary>Lets the only founder begin its chain on the database with an ID. The caller has used up the file for that.</summary>
+    /// <summary>Lets a founder begin its chain on the database with an ID. The caller has used up the file for that.</summary>
     Task<FirstStart> PermitFirstStart(Hash256 nodeId, CancellationToken cancellation = default);
 
     /// <summary>

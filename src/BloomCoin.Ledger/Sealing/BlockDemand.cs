@@ -10,7 +10,8 @@ internal static class BlockDemand
 {
     /// <summary>
     /// Returns the time until the next block is due; zero if it is. Without an idle time it always is. Otherwise it is due at once when
-    /// there is a payment or an amendment to confirm, and soon when a block is not final.
+    /// there is a payment or an amendment to confirm, and soon when a block is not final. Block 1 of several sealers is due at once,
+    /// because all but one of them wait for it (spec/finality 4.5).
     /// </summary>
     /// <param name="network">The definition of the network.</param>
     /// <param name="end">The end of the chain.</param>
@@ -19,6 +20,7 @@ internal static class BlockDemand
     public static TimeSpan UntilDue(NetworkDefinition network, ChainEnd end, bool hasPayments, DateTimeOffset now)
     {
         if (network.IdleTime is not { } idle || hasPayments || end.Approved is not null || !IsFinal(network, end)) return TimeSpan.Zero;
+        if (end.Tip.Height == 0 && network.Sealers.Count > 1) return TimeSpan.Zero;
         var left = DateTimeOffset.FromUnixTimeSeconds(end.Timestamp + GetInterval(network, end, idle)) - now;
 
         // A block that is long overdue at a start can mean a clock that is ahead, and no other sealer would refuse its date.

@@ -14,7 +14,7 @@ public sealed record MinerSettings(PrivateKey? Key, KuramotoProfile Profile, dou
     public int Miners { get; init; }
 
     /// <summary>
-    /// Returns whether the only founder may begin the chain on an empty store, and uses that permission up. Null if it needs none.
+    /// Returns whether a founder may begin the chain on an empty store, and uses that permission up. Null if it needs none.
     /// </summary>
     public Func<bool>? ConsumeFirstStart { get; init; }
 

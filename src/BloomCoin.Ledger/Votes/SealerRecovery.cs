@@ -57,7 +57,7 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
         || (DateTimeOffset.FromUnixTimeSeconds(block.Block.Header.Timestamp) <= _started + SealerWait.ClockMargin
             && SealerList.At(network, block.Height) is not null);
 
-    /// <summary>Lets the next step end the sealer's wait, unless the only founder would then begin a chain.</summary>
+    /// <summary>Lets the next step end the sealer's wait, unless a founder would then begin a chain.</summary>
     public void Resume() => _isResumed = true;
 
     /// <summary>Gives the next step the permission of a first start, as if the node had found its file.</summary>
@@ -161,7 +161,7 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
         _status = new RecoveryStatus(standing, awaited, mayLackBlocks)
         {
             AwaitsChain = awaitsChain,
-            NeedsResume = awaitsChain
+            NeedsResume = (awaitsChain && network.Sealers.Count == 1)
                 || (standing == Standing.Waits && !state.Wait!.IsAfterStop && FindGoal(network, state, tip) == WaitGoal.Operator),
             HasTriedLongEnough = news.HasTriedLongEnough,
             IsKeyConnected = isHeld && network.HasVotes && news.IsConnected(key!.Value),
@@ -196,8 +196,8 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
 
     private bool WasSealer(NetworkDefinition network, FinalityState state) => FinalListOf(network, state)?.Contains(key!.Value) == true;
 
-    /// <summary>Returns whether the key alone seals the first block, and is secret.</summary>
-    private bool IsFounder(NetworkDefinition network) => network.Sealers is [var only] && only == key && !NetworkKeys.IsPublic(only);
+    /// <summary>Returns whether the key may seal the first block, and is secret.</summary>
+    private bool IsFounder(NetworkDefinition network) => key is { } own && network.Sealers.Contains(own) && !NetworkKeys.IsPublic(own);
 
     private bool AwaitsChain(NetworkDefinition network, SealerWait? wait, int tipHeight) =>
         tipHeight == 0 && IsFounder(network) && wait is { IsFirstStart: false, IsAfterStop: false };

@@ -42,16 +42,7 @@ internal sealed class WaitReport(NetworkDefinition network, FinalityState state,
         if (recovery.IsKeyConnected)
             return $"{sealer} neither seals nor votes while another node is connected with the same key. Stop one of the two nodes";
 
-        if (recovery.AwaitsChain)
-        {
-            return $"{sealer} does not begin a new chain, because its database has no block and {network.Name} may have begun elsewhere. "
-                + $"A new chain would lose every payment since {Stall.Format(DateTimeOffset.FromUnixTimeSeconds(network.GenesisTime))}. "
-                + DescribeSilent()
-                + "Check the data folder or the connection string, restore a backup, or connect the node to one that has the chain, with "
-                + "that node's file (bloom network export). "
-                + (recovery.Standing == Standing.Tries ? "If the network is new, run bloom network begin where you have created it. " : "")
-                + "If none of these is possible, create a new network";
-        }
+        if (recovery.AwaitsChain) return $"{sealer} {DescribeEmptyStore()}";
 
         if (recovery.Standing == Standing.Tries || state.Wait is not { } wait)
         {
@@ -77,6 +68,23 @@ internal sealed class WaitReport(NetworkDefinition network, FinalityState state,
             WaitGoal.Operator => DescribeDecision(),
             _ => DescribeChains(goal),
         };
+    }
+
+    private string DescribeEmptyStore()
+    {
+        var hasOthers = network.Sealers.Count > 1;
+        var ifNew = hasOthers
+            ? "If the network is new, block 1 comes from the one sealer that gets its file first-start-*. If no sealer can reach that "
+                + "file, run bloom network begin where you have created the network. "
+            : "If the network is new, run bloom network begin where you have created it. ";
+        return (hasOthers ? "waits for block 1 from another node. It " : "")
+            + $"does not begin a new chain, because its database has no block and {network.Name} may have begun elsewhere. "
+            + $"A new chain would lose every payment since {Stall.Format(DateTimeOffset.FromUnixTimeSeconds(network.GenesisTime))}. "
+            + DescribeSilent()
+            + "Check the data folder or the connection string, restore a backup, or connect the node to one that has the chain, with "
+            + "that node's file (bloom network export). "
+            + (recovery.Standing == Standing.Tries ? ifNew : "")
+            + "If none of these is possible, create a new network";
     }
 
     private string DescribeLongStop() =>

@@ -15,10 +15,10 @@ internal static class ResumeRoute
             .WithName("resumeSealer").WithSummary("Ends the wait of a sealer that may have forgotten its votes").WithTags("Chain")
             .WithDescription("If the sealer has forgotten votes, final blocks can be undone. "
                 + "An only sealer needs this route after a restore. Others need it only when too many were restored or are lost. "
-                + "An only sealer with an empty database refuses.")
+                + "A sealer of the first list refuses while its database has no block.")
             .ProducesProblem(StatusCodes.Status404NotFound);
         api.MapGet("/first-start", FindFirstStart).Requires(Right.Operate).WithName("findFirstStart").WithTags("Chain")
-            .WithSummary("Says whether the only sealer of a new network waits to begin its chain");
+            .WithSummary("Says whether a sealer of a new network waits to begin the chain");
         api.MapPost("/first-start/{genesis}", PermitFirstStart).Requires(Right.Operate)
             .WithName("permitFirstStart").WithSummary("Carries the permission of bloom network begin to the sealer").WithTags("Chain")
             .WithDescription("Only that command may send it, because the command uses up the file of the first start.")
@@ -35,7 +35,7 @@ internal static class ResumeRoute
         var isResumed = await sealer.Resume(cancellation);
         return isResumed || (await sealer.FindFirstStart(cancellation)).State is not (FirstStartState.Waiting or FirstStartState.NeedsChain)
             ? TypedResults.Ok(new ResumedFacts(isResumed))
-            : Problem.Missing("the only sealer has no block, and on a second chain spent coins could be spent again. Restore a backup, "
+            : Problem.Missing("the sealer has no block, and on a second chain spent coins could be spent again. Restore a backup, "
                 + "connect the node to one that has the chain, or create a new network. A new network begins with bloom network begin");
     }
 

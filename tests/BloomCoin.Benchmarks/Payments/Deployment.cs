@@ -34,7 +34,7 @@ internal sealed class Deployment : IAsyncDisposable
         int? quorum = plan.HasVotes ? NetworkDefinition.SmallestQuorum(plan.Sealers) : null;
         Payers = new Payers(_keys, TimeProvider.System.GetUtcNow(), plan.BlockTime, quorum, plan.MinBlockTimeMs, plan.Baseline is null);
         File.WriteAllText(NetworkFile, Payers.Network.Definition!.ToJson());
-        if (plan.Sealers == 1) FirstStartFile.Create(_folder.FullName, Payers.Network.GenesisHash);
+        FirstStartFile.Create(_folder.FullName, Payers.Network.GenesisHash);
     }
 
     public Payers Payers { get; }

@@ -21,7 +21,8 @@ public sealed class NetworkCommandTests : IDisposable
         Assert.Equal(0, await _app.Run("network", "new", Folder, "--sealers", "3", "--block-time", "10s", "--seed", "203.0.113.7:8333", "--seed", "seed.example.org:8333"));
         Assert.Equal(
             ["network.json", "sealer-1.key", "sealer-2.key", "sealer-3.key"],
-            Directory.GetFiles(Folder).Select(file => Path.GetFileName(file)).Order(StringComparer.Ordinal));
+            Directory.GetFiles(Folder).Except(Directory.GetFiles(Folder, "first-start-*")).Select(file => Path.GetFileName(file))
+                .Order(StringComparer.Ordinal));
 
         var network = NetworkDefinition.Parse(await File.ReadAllBytesAsync(Path.Combine(Folder, "network.json")));
         Assert.Equal(("shop", 10u, _app.Time.GetUtcNow().ToUnixTimeSeconds()), (network.Name, network.BlockTime, network.GenesisTime));
@@ -167,11 +168,12 @@ public sealed class NetworkCommandTests : IDisposable
     }
 
     [Theory, InlineData("1", true), InlineData("3", false)]
-    public async Task An_only_sealer_comes_with_its_first_start_and_with_what_a_lost_disk_means(string sealers, bool isSaid)
+    public async Task Every_network_comes_with_its_first_start_and_an_only_sealer_with_what_a_lost_disk_means(string sealers, bool isSaid)
     {
         Assert.Equal(0, await _app.Run("network", "new", Folder, "--sealers", sealers));
         Assert.Equal(isSaid, _app.Output.Contains("If its disk is lost, so are the final payments", StringComparison.Ordinal));
-        Assert.Equal(isSaid ? 1 : 0, Directory.GetFiles(Folder, "first-start-*").Length);
+        Assert.Matches("(?s)within a day.* bloom network begin", _app.Output);
+        Assert.Single(Directory.GetFiles(Folder, "first-start-*"));
     }
 
     [Fact]

@@ -23,6 +23,14 @@ public sealed class BlockDemandTests
     public void A_block_is_due_when_there_is_something_to_confirm(int age, int? sincePayment, bool hasPayments, int left) =>
         Assert.Equal(TimeSpan.FromSeconds(left), UntilDue(IdleTime, age, sincePayment, hasPayments));
 
+    [Theory, InlineData(1, IdleTime), InlineData(2, 0u), InlineData(3, 0u)]   // spec/finality 4.5
+    public void Block_1_is_due_at_once_if_other_sealers_wait_for_it(int sealers, uint left)
+    {
+        var network = Network with { Sealers = [.. Network.Sealers.Take(sealers)], IdleTime = IdleTime };
+        var end = new ChainEnd(new ChainTip(default, 0, default), 100, 0, []);
+        Assert.Equal(left, BlockDemand.UntilDue(network, end, hasPayments: false, DateTimeOffset.FromUnixTimeSeconds(100)).TotalSeconds);
+    }
+
     [Theory, InlineData(6, 0), InlineData(9, 50)]   // spec/finality 2.3
     public void With_votes_a_block_is_due_until_the_last_payment_is_final_whoever_has_sealed_since(int final, int left)
     {

@@ -144,7 +144,7 @@ public sealed partial class MinerLoopTests
     [Fact]
     public async Task It_says_what_its_block_waits_for_and_counts_that_time()
     {
-        await using var miner = new SimulatedMiner(WithOneOlderSealer());
+        await using var miner = new SimulatedMiner(WithOneOlderSealer(), height: 1);
         miner.Run(TimeSpan.FromSeconds(60));
         Assert.Equal(SealWait.Payments, miner.State.WaitsFor);
 
@@ -158,7 +158,7 @@ public sealed partial class MinerLoopTests
     [Theory, InlineData(1, 1), InlineData(500, 1), InlineData(1_500, 3), InlineData(25_000, 16)]   // spec/networks 2.9
     public async Task It_waits_longer_for_an_older_sealer_when_many_payments_wait(int payments, int seconds)
     {
-        await using var miner = new SimulatedMiner(WithOneOlderSealer());
+        await using var miner = new SimulatedMiner(WithOneOlderSealer(), height: 1);
         miner.Run(TimeSpan.FromSeconds(60));   // it has a bloom now
         miner.Chain.Waiting = [.. Enumerable.Repeat(miner.Chain.Payment, payments)];
         miner.Run(TimeSpan.FromSeconds(seconds - 0.1));
@@ -171,7 +171,7 @@ public sealed partial class MinerLoopTests
     public async Task It_stops_waiting_for_an_older_sealer_that_leaves_before_or_during_the_wait(int earlierPayments)
     {
         var network = WithOneOlderSealer();
-        await using var miner = new SimulatedMiner(network);
+        await using var miner = new SimulatedMiner(network, height: 1);
         miner.Run(TimeSpan.FromSeconds(60));
         miner.Chain.Waiting = [.. Enumerable.Repeat(miner.Chain.Payment, earlierPayments)];
         miner.Run(TimeSpan.FromSeconds(1.5));
@@ -209,7 +209,7 @@ public sealed partial class MinerLoopTests
     [Theory, InlineData(200, 4), InlineData(1_500, 16)]   // spec/networks 2.9
     public async Task It_waits_longer_for_an_older_sealer_when_its_mempool_answers_late(int milliseconds, int seconds)
     {
-        await using var miner = new SimulatedMiner(WithOneOlderSealer());
+        await using var miner = new SimulatedMiner(WithOneOlderSealer(), height: 1);
         miner.Run(TimeSpan.FromSeconds(60));
         (miner.Chain.MempoolAnswers, miner.Chain.Waiting) = (new TaskCompletionSource(), [miner.Chain.Payment]);
         miner.Run(TimeSpan.FromSeconds(1) + TimeSpan.FromMilliseconds(milliseconds));
@@ -277,9 +277,12 @@ public sealed partial class MinerLoopTests
         private readonly MinerLoop _loop;
         private readonly Task _run;
 
-        public SimulatedMiner(ChainParameters network)
+        /// <param name="network">The network.</param>
+        /// <param name="height">The height of the first tip. Several sealers pause only after block 1.</param>
+        public SimulatedMiner(ChainParameters network, int height = 0)
         {
-            (Time, Chain) = (new FakeTimeProvider(DateTimeOffset.FromUnixTimeSeconds(network.Genesis.Header.Timestamp)), new ScriptedChain(network));
+            Time = new FakeTimeProvider(DateTimeOffset.FromUnixTimeSeconds(network.Genesis.Header.Timestamp));
+            Chain = new ScriptedChain(network, height);
             _loop = new MinerLoop(
                 "miner:0", Settings, Chain, (SealedRules)network.Rules, Miner.Key,
                 Figures, Time, NullLogger.Instance)
@@ -319,7 +322,7 @@ public sealed partial class MinerLoopTests
     }
 
     /// <summary>Accepts every block unless the test refuses it.</summary>
-    private sealed class ScriptedChain(ChainParameters network) : IMinerHost
+    private sealed class ScriptedChain(ChainParameters network, int firstHeight) : IMinerHost
     {
         private readonly Lock _lock = new();
         private readonly List<Block> _blocks = [], _offered = [];
@@ -376,7 +379,9 @@ public sealed partial class MinerLoopTests
 
         public Task AwaitOffered(int count) => Eventually.True($"{count} blocks are offered", () => Offered.Count >= count);
 
-        private Task<ChainTip> GetTip() => Task.FromResult(new ChainTip(Headers()[^1].Hash, Headers().Count - 1, new ChainWork(1)));
+        private ChainTip Tip => new(Headers()[^1].Hash, firstHeight + Headers().Count - 1, new ChainWork(1));
+
+        private Task<ChainTip> GetTip() => Task.FromResult(Tip);
 
         public Task<AppendReport> Append(BlockBatch blocks)
         {
@@ -388,7 +393,7 @@ public sealed partial class MinerLoopTests
                 if (refusal is null) _blocks.Add(block);
             }
 
-            return Task.FromResult(new AppendReport(refusal is null ? 1 : 0, new ChainTip(Headers()[^1].Hash, Headers().Count - 1, new ChainWork(1)), refusal));
+            return Task.FromResult(new AppendReport(refusal is null ? 1 : 0, Tip, refusal));
         }
 
         private async Task<ChainEnd> GetEnd() =>

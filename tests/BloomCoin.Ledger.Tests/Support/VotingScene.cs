@@ -70,7 +70,7 @@ internal sealed class VotingScene : IReplicaHost, IAsyncDisposable
 
     public bool HasAddresses { get; set; }
 
-    /// <summary>Whether the next activation finds the file that lets an only founder begin the chain.</summary>
+    /// <summary>Whether the next activation finds the file that lets a founder begin the chain.</summary>
     public bool MayBeginChain { get; set; } = true;
 
     /// <summary>Returns the node's key as the next activation gets it.</summary>

@@ -20,11 +20,11 @@ public sealed class ForgettingTests
         await node.Restart();
         await node.Restart();
         await node.Meet(PeerContact.Complete);
+        var soon = (await node.Add(node.Genesis, "b"))[0];   // a clock that is ahead can have dated it before the restore
         Assert.Contains("restored from a backup", await node.Read(ConditionKind.SealerWaits));
         Assert.True(node.Writer.End.IsSealingHeld);
-        Assert.Equal(0, (await node.Seal(node.Make(node.Genesis, "a")[0])).Accepted);
+        Assert.Equal(0, (await node.Seal(node.Make(soon, "a")[0])).Accepted);
 
-        var soon = (await node.Add(node.Genesis, "b"))[0];   // a clock that is ahead can have dated it before the restore
         await node.Commit(soon, "bc");
         node.Time.Advance(SealerWait.ClockMargin);
         var later = await node.Add(soon, "cbc");
@@ -35,6 +35,23 @@ public sealed class ForgettingTests
         await node.Commit(later[1], "bc");
         Assert.Equal([(Prepare, later[2].Hash)], node.OwnVotes);
         Assert.Null(await node.Read(ConditionKind.SealerWaits));
+    }
+
+    [Theory, InlineData("ab", 2), InlineData("abc", 2), InlineData("bac", 2), InlineData("abc", null)]   // spec/finality 4.5
+    public async Task Without_the_file_one_of_several_founders_goes_on_only_when_a_block_arrives(string keys, int? quorum)
+    {
+        await using var node = await VotingScene.Start(keys, quorum);
+        await node.Empty();
+        node.Time.Advance(TimeSpan.FromDays(30));
+        await node.Meet(PeerContact.Complete);
+        Assert.False(await node.Voting.Resume());
+        Assert.True(node.Writer.End is { IsSealingHeld: true, MayLackBlocks: true, NeedsResume: false });
+        Assert.Matches("waits for block 1 .* bloom network begin.* new network$", await node.Read(ConditionKind.SealerWaits));
+
+        await node.Add(node.Genesis, "b");
+        await node.Meet(PeerContact.Complete);
+
+        Assert.False(node.Writer.End.IsSealingHeld);
     }
 
     [Fact]
@@ -59,6 +76,7 @@ public sealed class ForgettingTests
         string keys, int? quorum, bool stays)
     {
         await using var node = await VotingScene.Start(keys, quorum);
+        await node.Add(node.Genesis, "b");
         await node.Open(await node.BackUp());
         await node.Restart();
         node.Time.Advance(TimeSpan.FromSeconds(59));
@@ -221,8 +239,8 @@ public sealed class ForgettingTests
 
         await node.Open(standby);
         await node.Writer.CheckTip();
-        Assert.Contains("has lost writes", await node.Read(ConditionKind.SealerWaits));
         await node.Append(blocks);
+        Assert.Contains("has lost writes", await node.Read(ConditionKind.SealerWaits));
         Assert.Equal(2, node.State.Final.Height);
     }
 
@@ -326,7 +344,7 @@ public sealed class ForgettingTests
         var key = Connected.HashOf('c');
         await Hear(node, new PeerNews { Nodes = [Connected.Peer('1'), Connected.Peer('2'), Connected.Peer('3', key)] });
         await node.Open(await node.BackUp());
-        await node.Restart(triesNodes: false);
+        await node.Restart();
         Assert.False((await node.Voting.DeclareLost(Connected.Router)).IsLost);
         Assert.Equal(2, (await node.Voting.DeclareLost($"{key}")).Awaited.Length);
 

@@ -62,7 +62,8 @@ public sealed class OwnNetworkPageTests : IDisposable
         string[] owners = ["FIRST", "SECOND", "THIRD"];
         foreach (var owner in owners) create[Array.IndexOf(create, owner)] = CommandTests.WordsOf(await Bloom(["keygen", owner]))[1];
         await Bloom(create[1..]);
-        Assert.Equal(["network.json", "treasury.key"], _folder.GetFiles("shop/*").Select(file => file.Name).Order(StringComparer.Ordinal));
+        Assert.Equal(["network.json", "treasury.key"], _folder.GetFiles("shop/*").Select(file => file.Name)
+            .Where(name => !name.StartsWith("first-start-", StringComparison.Ordinal)).Order(StringComparer.Ordinal));
 
         var nodes = new List<(NodeHost Host, NodePorts Ports)>();
         try

@@ -133,7 +133,7 @@ public sealed class PrivateNetworkPageTests : IAsyncDisposable
 
     private static async Task<(int Code, string Lines)> Run(Server server, string[] arguments, (string, string)[] variables)
     {
-        await using var bloom = ChildProcess.Start("cli/bloom", arguments, server.Home, server.Host.Under, [server.Token, .. variables]);
+        await using var bloom = ChildProcess.Start("cli/bloom", arguments, server.Home, server.Host.Under, [.. server.Variables, .. variables]);
         return Processes.Bloom.WithoutLag(await bloom.ExitAndLines());
     }
 
@@ -155,7 +155,8 @@ public sealed class PrivateNetworkPageTests : IAsyncDisposable
             .Replace($"{_values["203.0.113.1"]}:", $"{server.Host.Address}:", StringComparison.Ordinal)
             .Replace("/etc/bloomcoin", server.Etc, StringComparison.Ordinal)
             .Replace("/var/lib/bloomcoin", Path.Combine(server.Home, "data"), StringComparison.Ordinal));
-        _nodes.Add(ChildProcess.Start("BloomCoin.Node", [], server.Home, server.Host.Under, [server.Token, ("BLOOM_SETTINGS", file)]));
+        _nodes.Add(ChildProcess.Start(
+            "BloomCoin.Node", [], server.Home, server.Host.Under, [.. server.Variables, ("BLOOM_SETTINGS", file)]));
         await _nodes[^1].Line("is ready on");
     }
 
@@ -197,6 +198,6 @@ public sealed class PrivateNetworkPageTests : IAsyncDisposable
 
     private sealed record Server(string Name, LabHost Host, string Home, string Etc)
     {
-        public (string, string) Token => ("Bloom__Http__Token", $"the token of the node of {Name}");
+        public (string, string)[] Variables => [("Bloom__Http__Token", $"the token of the node of {Name}"), ("BLOOM_FIRST_START", Home)];
     }
 }

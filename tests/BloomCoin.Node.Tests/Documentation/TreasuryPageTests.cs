@@ -109,8 +109,11 @@ public sealed partial class TreasuryPageTests : IAsyncDisposable
         Assert.SkipUnless(OperatingSystem.IsLinux(), "only Linux has a whole network of loopback addresses");
         for (var number = 1; number <= Sealers; number++) await CreateSealerKey(number);
         await Follow(_page["Create the network"]);
+
+        // The package's bloom leaves this file where the node of the same server finds it.
+        var firstStart = Assert.Single(_folder.GetFiles("euro/first-start-*"));
+        firstStart.MoveTo(Path.Combine(_folder.CreateSubdirectory("etc").FullName, firstStart.Name));
         Assert.Equal(["network.json"], _folder.GetFiles("euro/*").Select(file => file.Name));
-        _folder.CreateSubdirectory("etc");
         File.Copy(Path.Combine(_folder.FullName, "euro", "network.json"), NodesDefinition);
         for (var number = 1; number <= Sealers; number++) await Start(number);
         var chain = _nodes[0].Host.Application.Services.GetRequiredService<IGrainFactory>().GetGrain<IChainGrain>(0);

@@ -19,8 +19,9 @@ public sealed class DefaultQuorumTests
         {
             Trust = "Trusted=",
         };
+        await network.Begin(0, 1, 2, 3);
         network.Divide([0, 1, Original], [2, 3, Twin]);
-        await network.Start(0, 1, 2, 3, Original);
+        await network.Start(Original);
         var twin = network.SettingsOf(Twin);
         var key = network.SettingsOf(Original).More.Single(setting => setting.Contains("Mining:KeyFile", StringComparison.Ordinal));
         network[Twin] = await HostedNode.Start(twin with { More = [.. twin.More, key] });

@@ -66,6 +66,46 @@ public sealed class EmptyStoreTests(PostgreSqlServer server)
     }
 
     [Fact]
+    public async Task Three_sealers_in_empty_folders_make_no_block_and_go_on_when_one_has_its_data_again()
+    {
+        await using var network = new RelayedNetwork(nodes: 3) { Trust = "Trusted=" };
+        await network.Begin(network.All);   // without a payment, and long before the idle time is over
+        var (x, y) = network.Rivals();
+        await network.Seal(0, x);
+        await network.AwaitFinal(network.All, x);
+        foreach (var node in network.All) await network.Stop(node);
+
+        using NodeStore first = NodeStore.Sqlite(), second = NodeStore.Sqlite(), third = NodeStore.Sqlite();
+        NodeStore[] empty = [first, second, third];
+        foreach (var node in network.All) network[node] = await HostedNode.Start(network.SettingsOf(node, empty[node]));
+        await network.AwaitWaitBeside(2, y, $"waits for block 1 from another node. It {Waits}");
+        foreach (var node in network.All)
+        {
+            Assert.Equal(1, (await Bloom.Run(network[node], "resume", "--yes")).Code);
+            Assert.Equal(1, (await Bloom.Run(network[node], "network", "begin", network.Files.Network)).Code);
+            Assert.Equal((0, true), ((await network.TipOf(node)).Height, await network.IsSealingHeld(node)));
+        }
+
+        await network.Stop(0);
+        await network.Start(0);
+        await network.AwaitFinal(network.All, x);
+        foreach (var node in network.All) await network.Stop(node);
+    }
+
+    [Fact]
+    public async Task The_command_lets_one_of_several_sealers_begin_and_the_other_needs_none()
+    {
+        await using var network = new RelayedNetwork(nodes: 2) { Trust = "Trusted=" };
+        var (definition, _) = MoveFileAway(network);
+        await network.Start(network.All);
+        await network.AwaitReason(0, "run bloom network begin");
+
+        Assert.Equal((0, "the sealer has begun its chain"), await Bloom.Run(network[1], "network", "begin", definition));
+
+        await network.Pay(network.All);
+    }
+
+    [Fact]
     public async Task A_copy_of_the_folder_of_a_new_network_begins_no_chain()
     {
         await using var network = new RelayedNetwork(nodes: 1);
@@ -89,11 +129,7 @@ public sealed class EmptyStoreTests(PostgreSqlServer server)
     {
         await using var network = new RelayedNetwork(nodes: 1);
         await using var other = new RelayedNetwork(nodes: 1);
-        var home = Directory.CreateDirectory($"{network.Files.Network}.home").FullName;
-        var file = Assert.Single(Directory.GetFiles(Path.GetDirectoryName(network.Files.Network)!, "first-start-*"));
-        var (moved, definition) = (Path.Combine(home, Path.GetFileName(file)), Path.Combine(home, "network.json"));
-        File.Move(file, moved);
-        File.Copy(network.Files.Network, definition);
+        var (definition, moved) = MoveFileAway(network);
         var process = await NodeProcess.Start(network.SettingsOf(0));
         network[0] = process;
         await other.Start(0);
@@ -175,6 +211,17 @@ public sealed class EmptyStoreTests(PostgreSqlServer server)
             await meanwhile();
             await network.Stop(0);
         }
+    }
+
+    /// <summary>Returns the paths of the definition and of the first start's file in a folder that no node looks at.</summary>
+    private static (string Definition, string File) MoveFileAway(RelayedNetwork network)
+    {
+        var home = Directory.CreateDirectory($"{network.Files.Network}.home").FullName;
+        var file = Assert.Single(Directory.GetFiles(Path.GetDirectoryName(network.Files.Network)!, "first-start-*"));
+        var (moved, definition) = (Path.Combine(home, Path.GetFileName(file)), Path.Combine(home, "network.json"));
+        File.Move(file, moved);
+        File.Copy(network.Files.Network, definition);
+        return (definition, moved);
     }
 
     private static NetworkDefinition Old(NetworkDefinition plain) => plain with { GenesisTime = plain.GenesisTime - (25 * 3600) };

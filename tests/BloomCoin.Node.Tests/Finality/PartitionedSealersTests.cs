@@ -38,9 +38,10 @@ public sealed class PartitionedSealersTests
     {
         await using var network = new RelayedNetwork(nodes: 3);
         var clock = new WrongClock(TimeSpan.FromMinutes(2));
+        await network.Begin(1, 2);
         network[0] = await HostedNode.Start(
             network.SettingsOf(0) with { Services = services => services.AddSingleton<TimeProvider>(clock) });
-        await network.Start(1, 2);
+        await network.AwaitFirstBlock(0);
         await network.AwaitReason(0, "the clock of this machine");
 
         var (x, y) = network.Rivals();

@@ -74,8 +74,8 @@ public sealed class QuorumUpTests
     {
         await using var network = new RelayedNetwork(nodes: 3);
         var clock = new WrongClock(TimeSpan.FromMinutes(2));
+        await network.Begin(1, 2);
         await Start(network, 0, clock);
-        await network.Start(1, 2);
         await network.Pay(network.All);
         var chain = ((HostedNode)network[0]).Services.GetRequiredService<LocalChain>();
         await Eventually.True("it does not seal", () => chain.End?.IsSealingHeld == true);

@@ -15,7 +15,7 @@ namespace BloomCoin.Node.Tests.Finality;
 
 /// <summary>
 /// Real nodes of a network with votes. Each pair is connected through a <see cref="Link"/>, and a <see cref="FinalityJudge"/> watches all.
-/// Blocks come only with payments, so a test decides who seals what.
+/// Of several sealers, the first to start seals block 1. All other blocks come only with payments, so a test decides who seals what.
 /// </summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 internal sealed class RelayedNetwork : IAsyncDisposable
@@ -90,6 +90,15 @@ internal sealed class RelayedNetwork : IAsyncDisposable
     {
         foreach (var number in numbers) this[number] = await HostedNode.Start(SettingsOf(number));
     }
+
+    /// <summary>Starts the first nodes of several sealers, and waits until each of them has block 1.</summary>
+    public async Task Begin(params int[] numbers)
+    {
+        await Start(numbers);
+        foreach (var number in numbers) await AwaitFirstBlock(number);
+    }
+
+    public Task AwaitFirstBlock(int node) => Eventually.True($"node {node} has block 1", async () => (await TipOf(node)).Height > 0);
 
     public bool IsRunning(int number) => _nodes[number] is not null;
 

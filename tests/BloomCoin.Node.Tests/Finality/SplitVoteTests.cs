@@ -10,10 +10,17 @@ public sealed class SplitVoteTests
     [Fact]
     public async Task Sealers_that_each_voted_for_a_block_1_of_their_own_reach_finality_without_a_payment()
     {
-        // The first idle time is over.
-        await using var network = new RelayedNetwork(nodes: 3, all => all with { GenesisTime = all.GenesisTime - all.IdleTime!.Value });
+        await using var network = new RelayedNetwork(nodes: 3);
         network.Divide();
-        await network.Start(network.All);
+        foreach (var node in network.All)
+        {
+            // At any later height, the sealer of the parent has no block of its own. So each sealer gets a file.
+            if (node > 0) network.Files.PermitFirstStart();
+            await network.Start(node);
+            await Eventually.True($"node {node} has taken the file", () =>
+                Directory.GetFiles(Path.GetDirectoryName(network.Files.Network)!, "first-start-*") is []);
+        }
+
         foreach (var node in network.All)
             await Eventually.True($"node {node} has sealed block 1", async () => (await network.TipOf(node)).Height == 1);
         Assert.Distinct((await Task.WhenAll(network.All.Select(network.TipOf))).Select(tip => tip.Hash));

@@ -26,7 +26,7 @@ internal sealed class OwnNetwork : IDisposable
         Definition = change?.Invoke(Definition) ?? Definition;
         File.WriteAllText(Network, Definition.ToJson());
         for (var i = 0; i < sealers; i++) KeyFile.Create(KeyPath(i), Keys[i]);
-        if (Definition.Sealers.Count == 1) FirstStartFile.Create(_folder, ChainParameters.Sealed(Definition).GenesisHash);
+        PermitFirstStart();
     }
 
     public NetworkDefinition Definition { get; }
@@ -42,6 +42,9 @@ internal sealed class OwnNetwork : IDisposable
     /// <summary>Returns the settings of a sealer's node.</summary>
     public NodeSettings Sealer(int sealer, NodeStore store, string? connect = null, int roundsPerSecond = 100) =>
         new(store, Network, connect, roundsPerSecond) { More = [$"--Bloom:Mining:KeyFile={KeyPath(sealer)}"] };
+
+    /// <summary>Writes the file with which the next sealer that starts begins the chain.</summary>
+    public void PermitFirstStart() => FirstStartFile.Create(_folder, ChainParameters.Sealed(Definition).GenesisHash);
 
     public void Dispose()
     {

@@ -95,7 +95,8 @@ public sealed class AgentOutageTests : IAsyncLifetime
     {
         await using var network = Create(sealers: 3);
         await _agent.Kill();
-        await network.Start(network.All);
+        await network.Begin(1, 2);
+        await network.Start(0);
         await network.Pay(network.All);
         var key = $"{network.Files.Keys[0].Address}";
         Assert.DoesNotContain(key, await ListPeers());

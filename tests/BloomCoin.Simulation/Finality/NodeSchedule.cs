@@ -59,7 +59,9 @@ internal sealed class NodeSchedule : IDisposable
             keys.Insert(keys.Count - readers, keys[0]);
         var first = _files[setting.Has(Faults.Changes) && !setting.Has(Faults.LateFiles) ? 1 : 0];
         var links = new Links();
-        _nodes = [.. keys.Select((key, number) => new Machine(_world, links, number, key, first))];
+
+        // The faults begin before block 1, and could take the only file of the first start. So each founder has a file.
+        _nodes = [.. keys.Select((key, number) => new Machine(_world, links, number, key, first) { MayBeginChain = true })];
         if (setting.IsCombined) DrawNodes(readers);
         Topology.Connect(setting.Shape, _world, _nodes);
         if (setting.Tactics == Tactics.Improvised && !setting.Has(Faults.Members)) MakeStranger(_nodes[^1]);

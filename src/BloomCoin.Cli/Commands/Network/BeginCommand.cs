@@ -9,8 +9,9 @@ namespace BloomCoin.Cli.Commands.Network;
 internal static class BeginCommand
 {
     private const string Description = """
-        Lets the only sealer of a new network begin its chain on another machine or in a container, and waits until it seals.
+        Lets one sealer of a new network begin the chain on another machine or in a container, and waits until it seals.
         Run it within a day, where you have created the network. It uses up the file first-start-*, once it has found that sealer waiting.
+        The other sealers need no command: they go on when block 1 reaches them.
         """;
 
     /// <summary>A sealer tries its peers for seconds, but not before a gateway runs.</summary>
@@ -31,7 +32,7 @@ internal static class BeginCommand
         if (network is null) return context.End(ExitCode.Unusable, $"cannot use {path}: {fault ?? "there is no such file"}");
         var facts = await node.Get("first-start", ApiJson.Default.FirstStartFacts, cancellation);
         if (facts.Genesis != network.GenesisHash.ToString())
-            return context.End(ExitCode.Refused, $"the node is on another network: name the sealer of {network.Name} with --node");
+            return context.End(ExitCode.Refused, $"the node is on another network: name a sealer of {network.Name} with --node");
         if (facts.Begun) return context.End(ExitCode.Done, "the chain has begun already, so nothing has changed");
         if (!facts.Waiting && !facts.Permitted)
             return context.End(ExitCode.Refused, "the node has no sealer that waits only for its first start: see bloom status");

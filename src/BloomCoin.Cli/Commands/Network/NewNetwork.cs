@@ -70,9 +70,18 @@ internal static class NewNetwork
     private const string FastBlocksHint =
         "Under load, payments wait seconds for a block. For fast blocks, create the network with --min-block-time 200ms instead.";
 
-    private const string OnlySealerNote = """
+    private const string BeginElsewhere =
+        "On another machine or in a container, it waits until you run bloom network begin here, with its address in --node.";
+
+    private const string SeveralSealersNote = $"""
+        Start one of the sealers within a day. On this machine, it begins the chain by itself.
+        {BeginElsewhere}
+        The other sealers may start at any time, and wait for its first block.
+        """;
+
+    private const string OnlySealerNote = $"""
         Start the sealer within a day. On this machine, it begins the chain by itself.
-        On another machine or in a container, it waits until you run bloom network begin here, with its address in --node.
+        {BeginElsewhere}
         If its disk is lost, so are the final payments that no other node and no backup has.
         With three sealers on separate databases (--sealers 3), the loss of one loses no final payment.
         """;
@@ -119,7 +128,7 @@ internal static class NewNetwork
             using (var file = new FileStream(path, FileMode.CreateNew)) DurableFile.Append(file, json);
             DurableFile.FlushName(path);
             var permits = context.Variable(FirstStartFile.FolderVariable) is { Length: > 0 } other ? other : folder;
-            if (sealers == 1) FirstStartFile.Create(permits, network.GenesisHash);
+            FirstStartFile.Create(permits, network.GenesisHash);
 
             return context.Report($"created {folder} with the network definition and the keys of its sealers", sheet =>
             {
@@ -153,7 +162,7 @@ internal static class NewNetwork
             isInClone ? ("./dev network", "./dev run", "./dev bloom") : ("bloom network run", "bloomcoin", "bloom");
         var (definition, sealers) = (Path.Combine(folder, FileName), chosen.Count);
         var text = new StringBuilder().AppendLine();
-        if (sealers == 1) text.AppendLine(OnlySealerNote).AppendLine();
+        text.AppendLine(sealers == 1 ? OnlySealerNote : SeveralSealersNote).AppendLine();
         if (sealers == 2) text.AppendLine("Warning: both sealers must run. When one fails, no block is added. Use one sealer, or three or more.").AppendLine();
         if (chosen.Quorum is null && Quorums.DescribeDefault(sealers) is { } cost) text.AppendLine(cost).AppendLine();
         foreach (var seed in seeds.Where(IsExample))

@@ -9,7 +9,7 @@ internal static class ResumeCommand
     private const string Description = """
         Ends the wait of a sealer that may have forgotten its votes, for example after a restore. It shows what can be lost, and asks.
         An only sealer needs this command. With several sealers, use it only when all were restored, or the others are lost.
-        It never lets an only sealer begin a chain on an empty database.
+        It never lets a sealer begin a chain on an empty database.
         """;
 
     private const string Risk = """

@@ -16,7 +16,7 @@ internal sealed class Machine
     public Machine(World world, Links links, int number, PrivateKey key, NetworkDefinition file)
     {
         (_world, Links, Number, Key, Files, Genesis) = (world, links, number, key, [file], ChainParameters.Sealed(file).GenesisHash);
-        (NodeKey, Host) = (key.Address, Name);
+        (NodeKey, Host, MayBeginChain) = (key.Address, Name, number == 0);
         world.Story?.Name(key.Address, Name);
         world.Time.Schedule(world.Between(0, 0.5), Supervise);
     }
@@ -44,8 +44,8 @@ internal sealed class Machine
     /// <summary>Whether its miner has the key and its chain does not, as while the key reaches a cluster's silos one by one.</summary>
     public bool OnlyMines { get; set; }
 
-    /// <summary>Whether it still has the file that lets an only founder begin the chain.</summary>
-    public bool MayBeginChain { get; set; } = true;
+    /// <summary>Whether it still has the file that lets a founder begin the chain. The first machine gets that file.</summary>
+    public bool MayBeginChain { get; set; }
 
     public Links Links { get; }
 
