@@ -7,7 +7,16 @@ namespace BloomCoin.Abstractions;
 /// <param name="Nodes">The configured peers and seeds without a record, and then the recorded nodes, oldest first.</param>
 /// <param name="IsFull">Whether the list has no room, and so may lack nodes.</param>
 [GenerateSerializer, Immutable, Alias("finality.known-list.v1"), EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record KnownNodeList([property: Id(0)] KnownNodeEntry[] Nodes, [property: Id(1)] bool IsFull);
+public sealed record KnownNodeList([property: Id(0)] KnownNodeEntry[] Nodes, [property: Id(1)] bool IsFull)
+{
+    /// <summary>Whether the node's sealer has a wait that <see cref="IFinalityGrain.Resume"/> would end.</summary>
+    [Id(2)]
+    public bool IsSealerWaiting { get; init; }
+
+    /// <summary>Whether it is too early for that, because nodes may still connect, or the node still fetches their blocks.</summary>
+    [Id(3)]
+    public bool IsTooEarly { get; init; }
+}
 
 /// <summary>One entry of a <see cref="KnownNodeList"/>.</summary>
 /// <param name="Name">Its name in the status, by which it can be forgotten or declared lost.</param>

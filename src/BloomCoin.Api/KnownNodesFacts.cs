@@ -6,7 +6,14 @@ namespace BloomCoin.Api;
 /// <param name="Nodes">The nodes for which a sealer on this node's database would wait after a restore.</param>
 /// <param name="Full">Whether the list has no room, and so may lack nodes.</param>
 public sealed record KnownNodesFacts(
-    [property: JsonPropertyName("nodes")] IReadOnlyList<KnownNodeFacts> Nodes, [property: JsonPropertyName("full")] bool Full) : ApiRecord;
+    [property: JsonPropertyName("nodes")] IReadOnlyList<KnownNodeFacts> Nodes, [property: JsonPropertyName("full")] bool Full) : ApiRecord
+{
+    /// <summary>
+    /// Whether the node holds POST /resume and POST /lost/{node}, because nodes may still connect, or it still fetches their blocks.
+    /// </summary>
+    [JsonPropertyName("too_early")]
+    public bool TooEarly { get; init; }
+}
 
 /// <summary>A known node, or a configured peer or seed.</summary>
 /// <param name="Name">Its name in the status, by which it can be forgotten or declared lost.</param>

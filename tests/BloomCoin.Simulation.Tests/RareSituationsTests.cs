@@ -49,7 +49,7 @@ public sealed class RareSituationsTests : IDisposable
         if (hasExport) B.Redefine(NetworkDefinition.Parse(Encoding.UTF8.GetBytes(A.Running!.Parameters.Definition!.ToJson())));
         B.Start();
         Await("B waits at the stop block", () => B.Stored.Final.Hash == stop && B.Running?.Votes.Recovery.Status.NeedsResume == true);
-        B.Running!.Begin(B.Running.Voting.Resume);
+        B.Running!.Every(TimeSpan.FromSeconds(1), B.Running.Voting.Resume);
 
         Pay(B);
         Await("B has the proof", () => B.Database.State.Amendments.Any(proof => proof.Block == stop));

@@ -18,6 +18,11 @@ internal sealed record PeerNews
     /// <inheritdoc cref="Findings.HasTriedLongEnough"/>
     public bool HasTriedLongEnough { get; init; }
 
+    /// <summary>
+    /// Whether running nodes have had <see cref="VoteMemory.LongestRedial"/> to connect, and the node has fetched the blocks of its peers.
+    /// </summary>
+    public bool HasHeardRunningNodes { get; init; }
+
     /// <inheritdoc cref="SyncStatus.Dialled"/>
     public IReadOnlyList<DialledPeer> Dialled { get; init; } = [];
 
@@ -50,7 +55,9 @@ internal sealed record PeerNews
 
     /// <summary>Returns the news without a contact that is outdated. A new definition may admit more of the peers' blocks.</summary>
     public PeerNews Under(NetworkDefinition network, SealerWait? wait) =>
-        Contact == PeerContact.Trying || (ReferenceEquals(AskedUnder.Network, network) && AskedUnder.Wait == wait)
-            ? this
-            : this with { Contact = PeerContact.Trying };
+        Contact == PeerContact.Trying || WasAskedUnder(network, wait) ? this : this with { Contact = PeerContact.Trying };
+
+    /// <summary>Returns whether the news are no older than a definition and a wait.</summary>
+    public bool WasAskedUnder(NetworkDefinition network, SealerWait? wait) =>
+        ReferenceEquals(AskedUnder.Network, network) && AskedUnder.Wait == wait;
 }

@@ -40,6 +40,9 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
     /// <summary>Whether the next step records a restore, and so must clear the store's flag.</summary>
     public bool NotesRestore => _doubt == WaitCause.Restored;
 
+    /// <summary>Whether the operator may end a wait, or drop a node from it. An earlier decision could overtake a running node.</summary>
+    public bool MayOperatorDecide => _doubt is null && _status.HasHeardRunningNodes;
+
     private LostNodes? Lost => _declared ?? voter.State.Lost;
 
     /// <summary>Notes the store as it is read before the first step, because the node answers queries from then on.</summary>
@@ -164,6 +167,7 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
             NeedsResume = (awaitsChain && network.Sealers.Count == 1)
                 || (standing == Standing.Waits && !state.Wait!.IsAfterStop && FindGoal(network, state, tip) == WaitGoal.Operator),
             HasTriedLongEnough = news.HasTriedLongEnough,
+            HasHeardRunningNodes = news.HasHeardRunningNodes && news.WasAskedUnder(network, state.Wait),
             IsKeyConnected = isHeld && network.HasVotes && news.IsConnected(key!.Value),
             IsCatchingUp = news.IsBehind,
         };
@@ -285,6 +289,9 @@ internal sealed record RecoveryStatus(Standing Standing, IReadOnlyList<ListedNod
 
     /// <inheritdoc cref="Findings.HasTriedLongEnough"/>
     public bool HasTriedLongEnough { get; init; }
+
+    /// <inheritdoc cref="PeerNews.HasHeardRunningNodes"/>
+    public bool HasHeardRunningNodes { get; init; }
 
     /// <inheritdoc cref="Findings.IsKeyConnected"/>
     public bool IsKeyConnected { get; init; }

@@ -20,12 +20,12 @@ internal static class KnownNodeRoutes
 
     private static async Task<KnownNodesFacts> List([FromServices] ISealerClient sealer, CancellationToken cancellation)
     {
-        var (nodes, isFull) = await sealer.ListKnownNodes(cancellation);
-        var facts = nodes.Select(node => new KnownNodeFacts(
+        var list = await sealer.ListKnownNodes(cancellation);
+        var facts = list.Nodes.Select(node => new KnownNodeFacts(
             node.Name, node.Id?.ToString(), node.Key?.ToString(), node.Address,
             node.Seen?.UtcDateTime.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture),
             node.IsConnected, node.Copies, node.IsAwaited, node.IsLost));
-        return new KnownNodesFacts([.. facts], isFull);
+        return new KnownNodesFacts([.. facts], list.IsFull) { TooEarly = list.IsTooEarly };
     }
 
     private static async Task<Results<Ok<ForgottenFacts>, ProblemHttpResult>> Forget(

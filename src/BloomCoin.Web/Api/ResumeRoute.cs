@@ -9,13 +9,20 @@ namespace BloomCoin.Web.Api;
 /// <summary>POST /resume, GET /first-start, POST /first-start/{genesis} and POST /lost/{node}</summary>
 internal static class ResumeRoute
 {
+    private const string Hold = "The node holds the request until running nodes have had 18 s to connect, and it has their blocks. "
+        + "After 25 s it answers with 503, and nothing has changed.";
+
+    /// <summary>The longest hold outlasts the 18 s, and ends before the 30 s for which bloom waits for an answer.</summary>
+    private static readonly TimeSpan LongestHold = TimeSpan.FromSeconds(25), Pause = TimeSpan.FromMilliseconds(250);
+
     public static void Map(IEndpointRouteBuilder api)
     {
         api.MapPost("/resume", Resume).Requires(Right.Operate)
             .WithName("resumeSealer").WithSummary("Ends the wait of a sealer that may have forgotten its votes").WithTags("Chain")
             .WithDescription("If the sealer has forgotten votes, final blocks can be undone. "
                 + "An only sealer needs this route after a restore. Others need it only when too many were restored or are lost. "
-                + "A sealer of the first list refuses while its database has no block.")
+                + "A sealer of the first list refuses while its database has no block. " + Hold)
+            .WithRequestTimeout(2 * LongestHold)
             .ProducesProblem(StatusCodes.Status404NotFound);
         api.MapGet("/first-start", FindFirstStart).Requires(Right.Operate).WithName("findFirstStart").WithTags("Chain")
             .WithSummary("Says whether a sealer of a new network waits to begin the chain");
@@ -25,14 +32,36 @@ internal static class ResumeRoute
             .ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status404NotFound);
         api.MapPost("/lost/{**node}", DeclareLost).Requires(Right.Operate)
             .WithName("declareLost").WithSummary("Lets a waiting sealer stop waiting for one node").WithTags("Chain")
-            .WithDescription("Final blocks that exist only on that node can be undone.")
+            .WithDescription("Final blocks that exist only on that node can be undone. " + Hold)
+            .WithRequestTimeout(2 * LongestHold)
             .ProducesProblem(StatusCodes.Status404NotFound);
     }
 
-    private static async Task<Results<Ok<ResumedFacts>, ProblemHttpResult>> Resume(
-        [FromServices] ISealerClient sealer, CancellationToken cancellation)
+    /// <summary>Repeats a decision while it is too early. The grain queues nothing, so a caller that leaves decides nothing.</summary>
+    /// <returns>False if it is still too early after <see cref="LongestHold"/>.</returns>
+    private static async Task<bool> Decide(Func<Task<bool>> isDecided, CancellationToken cancellation)
     {
-        var isResumed = await sealer.Resume(cancellation);
+        var start = TimeProvider.System.GetTimestamp();
+        while (!await isDecided())
+        {
+            if (TimeProvider.System.GetElapsedTime(start) >= LongestHold) return false;
+            await Task.Delay(Pause, TimeProvider.System, cancellation);
+        }
+
+        return true;
+    }
+
+    private static ProblemHttpResult TooEarly(HttpContext context) =>
+        Problem.Busy(context, "nothing has changed, because nodes may still connect, or the node still fetches their blocks: try again");
+
+    private static async Task<Results<Ok<ResumedFacts>, ProblemHttpResult>> Resume(
+        [FromServices] ISealerClient sealer, HttpContext context, CancellationToken cancellation)
+    {
+        var isResumed = false;
+        var isDecided = await Decide(
+            async () => (isResumed = await sealer.Resume(cancellation)) || !(await sealer.ListKnownNodes(cancellation)).IsSealerWaiting,
+            cancellation);
+        if (!isDecided) return TooEarly(context);
         return isResumed || (await sealer.FindFirstStart(cancellation)).State is not (FirstStartState.Waiting or FirstStartState.NeedsChain)
             ? TypedResults.Ok(new ResumedFacts(isResumed))
             : Problem.Missing("the sealer has no block, and on a second chain spent coins could be spent again. Restore a backup, "
@@ -66,10 +95,17 @@ internal static class ResumeRoute
     private static async Task<Results<Ok<LostFacts>, ProblemHttpResult>> DeclareLost(
         [FromServices] ISealerClient sealer,
         [Description("The node's address or key, as the status shows it.")] string node,
-        [Description("Whether node is an IP address, and stands for all its absent nodes.")] bool? all, CancellationToken cancellation)
+        [Description("Whether node is an IP address, and stands for all its absent nodes.")] bool? all,
+        HttpContext context, CancellationToken cancellation)
     {
         var name = Uri.UnescapeDataString(node);   // routing leaves an escaped slash as it is
-        var report = await (all == true ? sealer.DeclareAllLost(name, cancellation) : sealer.DeclareLost(name, cancellation));
+        var report = new LostReport(IsLost: false, []);
+        var isDecided = await Decide(async () =>
+        {
+            report = await (all == true ? sealer.DeclareAllLost(name, cancellation) : sealer.DeclareLost(name, cancellation));
+            return !report.IsTooEarly;
+        }, cancellation);
+        if (!isDecided) return TooEarly(context);
         return report.IsLost ? TypedResults.Ok(new LostFacts(name, report.Awaited))
             : Problem.Missing(report.Awaited.Length == 0
                 ? "the node has no sealer that waits for another node"

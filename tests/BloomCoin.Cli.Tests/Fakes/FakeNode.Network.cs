@@ -7,7 +7,10 @@ internal sealed partial class FakeNode : ISealerClient
 {
     public Task<LostReport> DeclareLost(string node, CancellationToken cancellation = default) => Reply(new LostReport(true, []));
 
-    public Task<KnownNodeList> ListKnownNodes(CancellationToken cancellation = default) => Reply(new KnownNodeList([], IsFull: false));
+    /// <summary>Returns the next answer about the known nodes.</summary>
+    public Func<KnownNodeList> KnownNodes { get; set; } = () => new([], IsFull: false);
+
+    public Task<KnownNodeList> ListKnownNodes(CancellationToken cancellation = default) => Reply(KnownNodes());
 
     Task<LostReport> ISealerClient.DeclareAllLost(string host, CancellationToken cancellation) => throw new NotSupportedException();
 

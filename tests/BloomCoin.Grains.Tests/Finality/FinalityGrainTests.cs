@@ -18,7 +18,9 @@ public sealed class FinalityGrainTests
         var network = Owner.NetworkOf(new Owner("miner")).Definition! with { IdleTime = 600 };
         network = network with { Changes = [new SealerChange(21, network.Sealers) { Quorum = 1 }] };
         await using var cluster = await ChainCluster.StartFunded(network: ChainParameters.Sealed(network));
-        Assert.True(await cluster.Grains.GetGrain<IFinalityGrain>(0).Resume());   // the store has got the key's blocks from outside
+
+        // The store has got the key's blocks from outside.
+        await cluster.PassTime(async () => Assert.True(await cluster.Grains.GetGrain<IFinalityGrain>(0).Resume()), TimeSpan.FromSeconds(1));
         var events = cluster.Grains.GetGrain<IEventLogGrain>(IEventLogGrain.Key);
         var position = (await events.Read(null, 1)).End;
 

@@ -181,8 +181,13 @@ internal sealed class VotingScene : IReplicaHost, IAsyncDisposable
 
     public Task<bool> Commit(Block block, string keys) => Voting.AddVotes(Sign(VoteKind.Commit, block, keys), Guid.NewGuid());
 
-    public Task Meet(PeerContact peers, PeerNews? news = null) => Voting.ReportPeers(
-        (news ?? PeerNews.None) with { Contact = peers, AskedUnder = (Network.Definition, State.Wait), HasTriedLongEnough = true });
+    public Task Meet(PeerContact peers, PeerNews? news = null) => Voting.ReportPeers((news ?? PeerNews.None) with
+    {
+        Contact = peers,
+        AskedUnder = (Network.Definition, State.Wait),
+        HasTriedLongEnough = true,
+        HasHeardRunningNodes = true,
+    });
 
     public Task Redefine(params SealerChange[] changes)
     {

@@ -1,6 +1,9 @@
 using System.Runtime.Versioning;
+using BloomCoin.Api;
+using BloomCoin.Ledger.Storage;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Peering;
+using BloomCoin.Wallet;
 using Npgsql;
 
 namespace BloomCoin.Node.Tests.Finality;
@@ -101,6 +104,34 @@ public sealed class OldStoreTests
         await network.Start(Shop);
         await network.AwaitFinal(network.All, x);
         await Bloom.Resume(network[Sealer]);
+        await network.HealAndVerify();
+    }
+
+    [Fact]
+    public async Task An_early_resume_does_not_overtake_a_running_node_whose_first_dials_fail()
+    {
+        const int Sealer = 0, Shop = 1;
+        await using var network = new RelayedNetwork(nodes: 2, plain => plain with { Sealers = [plain.Sealers[Sealer]], Quorum = 1 });
+        await network.Start(Sealer);
+        await network.Pay(Sealer);
+        await using var backup = SqliteBackup.Copy(network.Stores[Sealer].Directory).Database;
+        await network.Start(Shop);
+        var (x, y) = network.Rivals();
+        await network.Seal(Sealer, x);
+        await network.AwaitFinal(network.All, x);
+        var link = network.Links.Single();
+        link.RefusesUpTo = int.MaxValue;
+        await network.Stop(Sealer);
+        await SqliteBackup.Restore(network.Stores[Sealer].Directory, database => backup.CopyToAsync(database));
+        await network.Start(Sealer);
+        await Eventually.True("it accepts the rival", () => network.Submit(Sealer, y));
+
+        link.RefusesUpTo = link.Dials + 3;
+        using var api = new NodeApi(new Uri($"http://{network[Sealer].Ports.HttpEndpoint}/"), NodeProcess.Token, TimeProvider.System);
+        Assert.True((await api.Post("resume", ReadOnlyMemory<byte>.Empty, ApiJson.Default.ResumedFacts, default)).Resumed);
+
+        await network.AwaitFinal([Sealer], x, y);
+        Assert.True(await network.IsFinal(Sealer, x));
         await network.HealAndVerify();
     }
 

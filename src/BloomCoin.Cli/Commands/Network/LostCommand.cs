@@ -11,6 +11,7 @@ internal static class LostCommand
     private const string Description = """
         Lets a waiting sealer stop waiting for nodes that are lost for good. bloom status names the nodes that it waits for.
         The sealer still waits for all others. After a restore or a copy, an only sealer also needs bloom resume.
+        It first waits until running nodes have had 18 s to connect, and the node has their blocks.
         """;
 
     private const string Risk = """
@@ -30,6 +31,7 @@ internal static class LostCommand
         var command = new Verb("lost", Description, "bloom lost sealer.example:8333") { names, all, yes };
         command.SetAction((parsed, cancellation) => NodeCommand.Run(context, node, parsed, async api =>
         {
+            await RunningNodes.Await(context, api, cancellation);
             await context.Error.WriteLineAsync(Risk);
             if (!parsed.GetValue(yes) && !await context.Confirm("Is the node lost?", cancellation))
                 return context.End(ExitCode.Refused, "nothing has changed: answer y to declare the node lost, or add --yes");

@@ -9,6 +9,7 @@ internal static class ResumeCommand
     private const string Description = """
         Ends the wait of a sealer that may have forgotten its votes, for example after a restore. It shows what can be lost, and asks.
         An only sealer needs this command. With several sealers, use it only when all were restored, or the others are lost.
+        It first waits until running nodes have had 18 s to connect, and the node has their blocks.
         It never lets a sealer begin a chain on an empty database.
         """;
 
@@ -23,6 +24,8 @@ internal static class ResumeCommand
         var command = new Verb("resume", Description, "bloom resume") { yes };
         command.SetAction((parsed, cancellation) => NodeCommand.Run(context, node, parsed, async api =>
         {
+            await RunningNodes.Await(context, api, cancellation);
+
             // The node's own words name the last final block, and the nodes that have not answered.
             var status = await api.Get("status", ApiJson.Default.StatusFacts, cancellation);
             foreach (var reason in status.Health?.Reasons ?? [])

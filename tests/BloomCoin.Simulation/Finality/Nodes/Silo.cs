@@ -114,7 +114,7 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
 
         Story?.Tell(Process.Name, $"runs; its final block is {Votes.State.Final.Height}");
         while (Gateways.Count < Machine.Gateways) Gateways.Add(new Gateway(this, Gateways.Count));
-        if (Machine.IsLiar) Every(TimeSpan.FromSeconds(1), Voting.Resume);
+        if (Machine.IsLiar) Every(TimeSpan.FromSeconds(1), () => Writer.Settle(Votes.Recovery.Resume));   // which nothing holds
         Every(TimeSpan.FromSeconds(2), CheckPoolFence);
         Every(TimeSpan.FromSeconds(1), FollowFile);
         Every(new MempoolLimits().Upkeep, Pool.Upkeep);
