@@ -12,7 +12,7 @@ namespace BloomCoin.Benchmarks.Serving;
 
 /// <summary>
 /// Asks a node the questions of the API that read the chain, each with its largest page, on a chain of full blocks. The baseline is the
-/// tip, which reads nothing. Then reads the table of all payments.
+/// tip, which reads nothing. Then reads the table of all payments, and follows it.
 /// </summary>
 /// <remarks>
 /// BLOOM_BENCH_PAYMENTS sets the number of payments, and BLOOM_BENCH_BLOCKS that of their blocks. BLOOM_BENCH_STORE selects SQLite or
@@ -46,6 +46,7 @@ internal static class QuestionsBenchmark
             await File.WriteAllTextAsync($"{folder}/network.json", payers.Network.Definition!.ToJson());
             KeyFile.Create($"{folder}/sealer.key", sealer);
             var blocks = payers.Seal(sealer, payers.Pay(Count).Chunk(PerBlock).Prepend(payers.Divide(Coins))).ToList();
+            var later = payers.Pay(Asked).ToList();
             if (only is null or "SQLite")
             {
                 await Write(await ChainWriter.Open(folder, null));
@@ -83,7 +84,12 @@ internal static class QuestionsBenchmark
                         await Time(http, name, number => node.Api(route(number)));
                 }
 
-                if (RowFilter.HasPart("table")) await TimeTable(http, store, node, inUse);
+                if (RowFilter.HasPart("table"))
+                {
+                    await TimeTable(http, store, node, inUse);
+                    await FeedTimes.Print(store, node, Token, blocks[0].Height, blocks[^1].Height, later);
+                }
+
                 await node.Stop();
             }
         }
