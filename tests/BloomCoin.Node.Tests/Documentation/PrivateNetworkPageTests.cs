@@ -133,7 +133,8 @@ public sealed class PrivateNetworkPageTests : IAsyncDisposable
 
     private static async Task<(int Code, string Lines)> Run(Server server, string[] arguments, (string, string)[] variables)
     {
-        await using var bloom = ChildProcess.Start("cli/bloom", arguments, server.Home, server.Host.Under, [.. server.Variables, .. variables]);
+        await using var bloom =
+            ChildProcess.Start("cli/bloom", arguments, server.Home, server.Host.Under, [.. server.Variables, .. variables]);
         return Processes.Bloom.WithoutLag(await bloom.ExitAndLines());
     }
 
