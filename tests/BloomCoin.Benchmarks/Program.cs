@@ -14,11 +14,18 @@ using BloomCoin.Node.Hosting;
 const string Quick = "--quick", NeoFolder = "--neo";
 
 // These run with the node's settings of the runtime, which leave the number of workers to the program.
-if (args is [CountedSilo.Verb or CrowdProcesses.Verb or BareGateway.Verb or BareRoute.Verb, ..]) ThreadPoolWidth.Start();
+if (args is [CountedSilo.Verb or CrowdProcesses.Verb or BareGateway.Verb or BareRoute.Verb or PlainLedger.Verb, ..])
+    ThreadPoolWidth.Start();
 
 if (args is [BareRoute.Verb, var database, var url])
 {
     await BareRoute.Serve(database, url);
+    return 0;
+}
+
+if (args is [PlainLedger.Verb, var books, var address])
+{
+    await PlainLedger.Serve(books, address);
     return 0;
 }
 
@@ -86,7 +93,7 @@ Benchmark[] benchmarks =
     new("wallet", WalletBenchmark.Run),
 ];
 
-string[] names = [.. args.Where(name => name is not (Quick or Sizes.SmokeOption))];
+string[] names = [.. args.Where(name => name != Quick)];
 
 // --quick runs only the benchmarks that take seconds, with fewer repetitions. Do not use its figures in docs/performance.md.
 if (names is [] && isQuick) names = ["phases", "headers", "blocks", "receive", "accept"];

@@ -39,6 +39,9 @@ internal sealed class Deployment : IAsyncDisposable
 
     public Payers Payers { get; }
 
+    /// <summary>The server of the cluster; null if all nodes are on SQLite.</summary>
+    public PostgreSqlServer? Database => _database;
+
     public string NetworkFile => Path.Combine(_folder.FullName, "network.json");
 
     /// <summary>The links between distant sealers.</summary>

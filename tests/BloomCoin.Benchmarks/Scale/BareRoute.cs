@@ -27,18 +27,24 @@ internal static class BareRoute
     public static async Task Serve(string database, string url)
     {
         await using var source = NpgsqlDataSource.Create($"{database};Maximum Pool Size=12;Max Auto Prepare=64;No Reset On Close=true");
-        var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
-        builder.Logging.ClearProviders();
-        await using var application = builder.Build();
-        application.MapGet("/addresses/{address}", async (string address) =>
+        await Serve(url, Ready, application => application.MapGet("/addresses/{address}", async (string address) =>
         {
             await using var query = source.CreateCommand("SELECT total FROM bare WHERE address = $1");
             query.Parameters.Add(new NpgsqlParameter<byte[]> { TypedValue = Convert.FromHexString(address) });
             return new { Address = address, Total = (long)(await query.ExecuteScalarAsync())! };
-        });
+        }));
+    }
+
+    /// <summary>Runs a web server with nothing but some routes, and prints a line when it is ready.</summary>
+    public static async Task Serve(string url, string ready, Action<WebApplication> map)
+    {
+        var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
+        builder.Logging.ClearProviders();
+        await using var application = builder.Build();
+        map(application);
         application.Urls.Add(url);
         await application.StartAsync();
-        Console.WriteLine(Ready);
+        Console.WriteLine(ready);
         await application.WaitForShutdownAsync();
     }
 }

@@ -13,29 +13,29 @@ namespace BloomCoin.Benchmarks.Scale;
 /// </remarks>
 internal static class GatewaysBenchmark
 {
-    private static readonly int[] Counts = Sizes.IsSmoke ? [1, 2] : [1, 2, 4];
+    private static readonly int[] Counts = [1, 2, 4];
 
-    private static readonly int Rounds = Sizes.Runs(4);
+    private const int Rounds = 4;
 
-    private static readonly TimeSpan Bound = TimeSpan.FromMilliseconds(500), TurnTime = Sizes.Seconds(4);
+    private static readonly TimeSpan Bound = TimeSpan.FromMilliseconds(500), TurnTime = TimeSpan.FromSeconds(4);
 
     /// <summary>Longer than the 10 s after which a gateway first reports the phases of a peer.</summary>
-    private static readonly TimeSpan Warmup = Sizes.Seconds(13);
+    private static readonly TimeSpan Warmup = TimeSpan.FromSeconds(13);
 
     public static async Task Run()
     {
         using var quota = ProcessorQuota.TryCreate(Counts[^1], out var refusal);
         if (quota is null)
         {
-            Console.WriteLine($"The part gateways {(Sizes.IsSmoke ? "has no quota" : "is left out")}: {refusal} {ProcessorQuota.Needs}");
-            if (!Sizes.IsSmoke) return;
+            Console.WriteLine($"The part gateways is left out: {refusal} {ProcessorQuota.Needs}");
+            return;
         }
 
         // The turns leave some gateways without peers on purpose, so the full gateways must not shed theirs.
         string[] settings = ["--Bloom:Gateway:RateLimits:PHASE=0", "--Bloom:Gateway:Balance=false"];
         await using var cluster = await ScaledCluster.Start(BlockLoad.PeersOfAGateway, paymentsPerSecond: 10, blockTime: 2, settings);
         await Grow(cluster);
-        quota?.Assign(cluster.Gateways.Select(gateway => gateway.Process.Id));
+        quota.Assign(cluster.Gateways.Select(gateway => gateway.Process.Id));
 
         Console.WriteLine();
         Console.WriteLine($"Each gateway may use {ProcessorQuota.Cores} of {Environment.ProcessorCount} cores.");
@@ -75,13 +75,13 @@ internal static class GatewaysBenchmark
         foreach (var count in Counts)
         {
             await cluster.AddGateways(count - cluster.Gateways.Count);
-            await cluster.Measure(Sizes.Seconds(4));   // the new silos still compile
-            var usage = await cluster.Measure(Sizes.Seconds(9));
+            await cluster.Measure(TimeSpan.FromSeconds(4));   // the new silos still compile
+            var usage = await cluster.Measure(TimeSpan.FromSeconds(9));
             Console.WriteLine($"| {count} | {Describe([usage])} | {usage.Statements:0} |");
         }
     }
 
-    private static async Task Compare(string work, IGatewayLoad load, ScaledCluster cluster, ProcessorQuota? quota)
+    private static async Task Compare(string work, IGatewayLoad load, ScaledCluster cluster, ProcessorQuota quota)
     {
         await load.Connect(Counts[^1]);
         await load.Run(Warmup);
@@ -92,9 +92,9 @@ internal static class GatewaysBenchmark
             await load.Connect(count);
             var (done, usage) = await cluster.Measure(async () =>
             {
-                quota?.Impose();
+                quota.Impose();
                 var completed = await load.Run(TurnTime);
-                quota?.Lift();
+                quota.Lift();
                 return completed;
             });
             var late = done.Latencies.Count(latency => latency > Bound);

@@ -28,7 +28,7 @@ internal abstract class PeerLoad(ScaledCluster cluster, int peersOfAGateway) : I
             await Task.WhenAll(some.Select(peer => peer.Start())).WaitAsync(Eventually.Limit, TimeProvider.System);
 
         // The silos record in the background who came and went.
-        await Task.Delay(Sizes.Seconds(peersOfAGateway / 1000.0), TimeProvider.System);
+        await Task.Delay(TimeSpan.FromSeconds(peersOfAGateway / 1000.0), TimeProvider.System);
     }
 
     public abstract Task<CompletedWork> Run(TimeSpan duration);
@@ -42,7 +42,7 @@ internal abstract class PeerLoad(ScaledCluster cluster, int peersOfAGateway) : I
 /// <summary>Strangers that send PHASEs. A gateway acknowledges a PHASE only after it has verified it.</summary>
 internal sealed class PhaseLoad(ScaledCluster cluster) : PeerLoad(cluster, PeersOfAGateway)
 {
-    private static readonly int PeersOfAGateway = Sizes.Peers(300);
+    private const int PeersOfAGateway = 300;
 
     private readonly ConcurrentDictionary<uint, byte[]> _frames = [];
     private int _senders;
@@ -67,10 +67,10 @@ internal sealed class PhaseLoad(ScaledCluster cluster) : PeerLoad(cluster, Peers
 /// <summary>Strangers that only listen. Each must get the header of each block; the time counts from the sealer's event.</summary>
 internal sealed class BlockLoad(ScaledCluster cluster) : PeerLoad(cluster, PeersOfAGateway)
 {
-    public static readonly int PeersOfAGateway = Sizes.Peers(3000);
+    public const int PeersOfAGateway = 3000;
 
     /// <summary>Under a small quota, one pause of a gateway can use up the time of a block. So a turn needs several blocks.</summary>
-    private static readonly int BlocksOfATurn = Sizes.Runs(6);
+    private const int BlocksOfATurn = 6;
 
     public override async Task<CompletedWork> Run(TimeSpan duration)
     {

@@ -13,17 +13,17 @@ namespace BloomCoin.Benchmarks.Scale;
 /// </summary>
 internal static class PeersBenchmark
 {
-    private static readonly int Wallets = Sizes.Peers(2000), Gateways = Sizes.Nodes(3, needed: 2);
+    private const int Wallets = 2000, Gateways = 3;
 
     /// <summary>The number of peers. Half of them must fit into the limit of a process for open files.</summary>
     private static readonly int Peers =
-        Sizes.Peers(int.Parse(Environment.GetEnvironmentVariable("BLOOM_BENCH_PEERS") ?? "21000", CultureInfo.InvariantCulture));
+        int.Parse(Environment.GetEnvironmentVariable("BLOOM_BENCH_PEERS") ?? "21000", CultureInfo.InvariantCulture);
 
     /// <summary>Budgets are renewed once a minute, so peers arrive evenly over that time, and are measured for as long.</summary>
-    private static readonly TimeSpan Minute = Sizes.Seconds(60);
+    private static readonly TimeSpan Minute = TimeSpan.FromSeconds(60);
 
     /// <summary>The time after a change until the silos are in their steady state.</summary>
-    private static readonly TimeSpan Settling = Sizes.Seconds(15);
+    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(15);
 
     public static async Task Run()
     {
@@ -118,7 +118,7 @@ internal static class PeersBenchmark
     }
 
     /// <summary>Rejects figures for which peers were missing. A smoke run has no valid figures, and may run on a busy machine.</summary>
-    private static CrowdReport Checked(CrowdReport report) => Sizes.IsSmoke || (report.Connected >= 0.99 * Peers && report.Lost.Count == 0)
+    private static CrowdReport Checked(CrowdReport report) => report.Connected >= 0.99 * Peers && report.Lost.Count == 0
         ? report
         : throw new InvalidOperationException($"{report.Connected} of {Peers} peers are connected, and {report.Lost.Count} were cut off");
 

@@ -4,7 +4,7 @@ namespace BloomCoin.Benchmarks.Scale;
 internal sealed class ProcessorQuota : IDisposable
 {
     /// <summary>The quota of each process. In a smoke run the processes still compile, and a small one would starve them.</summary>
-    public static readonly double Cores = Sizes.IsSmoke ? 0.5 : 0.15;
+    public const double Cores = 0.15;
 
     public const string Needs = "A quota needs Linux, and the right to create cgroups with the controller cpu. With cgroup v2, run "
         + "`systemd-run --user --scope -p Delegate=yes ./dev bench scale`. With cgroup v1, run the benchmark as root.";

@@ -7,7 +7,7 @@ namespace BloomCoin.Benchmarks.Scale;
 /// <remarks>What the cluster uses without queries is subtracted. The questions of a single client cannot share a statement.</remarks>
 internal static class QueriesBenchmark
 {
-    private static readonly TimeSpan TurnTime = Sizes.Seconds(4);
+    private static readonly TimeSpan TurnTime = TimeSpan.FromSeconds(4);
 
     public static async Task Run()
     {
@@ -18,13 +18,13 @@ internal static class QueriesBenchmark
         await bare.ReadLine(BareRoute.Ready);
         using var load = new QueryLoad(cluster);
         foreach (var api in new[] { gateway, floor }) await load.Run([api], QueryLoad.ClientsOfAGateway, TurnTime);
-        var idle = await cluster.Measure(Sizes.Seconds(9));
+        var idle = await cluster.Measure(TimeSpan.FromSeconds(9));
 
         Console.WriteLine("| clients | microseconds for a balance: gateway | bare route | ratio | PostgreSQL | for that route | ratio |");
         Console.WriteLine("|---|---|---|---|---|---|---|");
         foreach (var clients in new[] { QueryLoad.ClientsOfAGateway, 1 })
         {
-            for (var turn = 0; turn < Sizes.Runs(3); turn++)
+            for (var turn = 0; turn < 3; turn++)
             {
                 var (ours, least) = (await Measure(gateway, clients), await Measure(floor, clients));
                 Console.WriteLine($"| {clients} | {Compare(ours.Cluster.Gateways, least.Route)} "

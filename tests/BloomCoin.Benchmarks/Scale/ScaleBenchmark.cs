@@ -1,13 +1,13 @@
 namespace BloomCoin.Benchmarks.Scale;
 
-/// <summary>Measures what further gateways give, and what queries and peers cost. BLOOM_BENCH_PARTS selects some parts.</summary>
+/// <summary>Measures what orders, queries and peers cost, and what further gateways give. BLOOM_BENCH_PARTS selects some parts.</summary>
 internal static class ScaleBenchmark
 {
     public static async Task Run()
     {
         (string Name, Func<Task> Run)[] parts =
         [
-            ("payments", ClusterPaymentsBenchmark.Run), ("gateways", GatewaysBenchmark.Run), ("queries", QueriesBenchmark.Run),
+            ("orders", OrdersBenchmark.Run), ("gateways", GatewaysBenchmark.Run), ("queries", QueriesBenchmark.Run),
             ("peers", PeersBenchmark.Run),
         ];
         foreach (var part in parts)

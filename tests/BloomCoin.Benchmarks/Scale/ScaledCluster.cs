@@ -60,12 +60,12 @@ internal sealed class ScaledCluster : IAsyncDisposable
     public static async Task<ScaledCluster> Start(
         int peers, int paymentsPerSecond = UsualPaymentsPerSecond, uint blockTime = 5, params string[] settings)
     {
-        var plan = new NetworkPlan(Sealers: 1) { BlockTime = Sizes.BlockTime(blockTime), HasVotes = false };
+        var plan = new NetworkPlan(Sealers: 1) { BlockTime = blockTime, HasVotes = false };
         var network = await Deployment.OnSqlite(plan, "--Bloom:Gateway:MaxPeers=0");
         var cluster = new ScaledCluster(network);
         try
         {
-            await cluster.StartSilos(Math.Min(2 * peers, 100_000), Sizes.Rate(paymentsPerSecond), settings);
+            await cluster.StartSilos(Math.Min(2 * peers, 100_000), paymentsPerSecond, settings);
             return cluster;
         }
         catch
@@ -145,7 +145,7 @@ internal sealed class ScaledCluster : IAsyncDisposable
         var height = Chain.Height;
         await Eventually.True("there is a new block", () => Chain.Height > height || _paying.IsCompleted);
         if (_paying.IsCompleted) await _paying;
-        await Task.Delay(Sizes.Seconds(_network.Payers.Network.BlockTime.TotalSeconds - 1), TimeProvider.System);
+        await Task.Delay(TimeSpan.FromSeconds(_network.Payers.Network.BlockTime.TotalSeconds - 1), TimeProvider.System);
     }
 
     /// <summary>Returns what the cluster uses each second, over some time.</summary>
@@ -200,7 +200,7 @@ internal sealed class ScaledCluster : IAsyncDisposable
         var following = Follow();
         await Submit(_network.Payers.Divide(30 * perSecond));
         await Eventually.True("the coins are divided", async () => (await Sealer.Mempool.List(1)).Count == 0);
-        Transaction[] savings = [.. Enumerable.Range(0, Sizes.Peers(500)).Select(_ => PayNewAddress())];
+        Transaction[] savings = [.. Enumerable.Range(0, 500).Select(_ => PayNewAddress())];
         await Submit(savings);
         await Eventually.True("the savings are paid", async () => (await Sealer.Mempool.List(1)).Count == 0);
         Savings = [.. savings.Select(payment => payment.Outputs[^2])];
@@ -244,7 +244,7 @@ internal sealed class ScaledCluster : IAsyncDisposable
     private async Task<long> WatchConnections(TimeSpan duration)
     {
         var (connections, start) = (0L, Stopwatch.GetTimestamp());
-        using var timer = new PeriodicTimer(Sizes.Seconds(5));
+        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(5));
         while (Stopwatch.GetElapsedTime(start) < duration && await timer.WaitForNextTickAsync())
             connections = Math.Max(connections, await Query("SELECT count(*) FROM pg_stat_activity WHERE application_name = 'bloomcoin'"));
         return connections;

@@ -1,0 +1,137 @@
+using BloomCoin.Benchmarks.Payments;
+using BloomCoin.Client;
+using BloomCoin.Keys;
+using BloomCoin.Wallet;
+
+namespace BloomCoin.Benchmarks.Scale;
+
+/// <summary>Measures the orders a second that separate wallets pay with <c>Pay</c>, and the processor time of each part.</summary>
+/// <remarks>
+/// A fixed number of callers each begin an order when their last one has its receipt. The ways take turns with a
+/// <see cref="PlainLedger"/> on the same PostgreSQL, because the speed of a machine drifts.
+/// </remarks>
+internal sealed class OrdersBenchmark(Deployment network, PlainLedger? plain)
+{
+    private const int Callers = 200, Turns = 5, WarmingTurns = 4;
+
+    private const string Plain = "plain ledger";
+
+    private static readonly TimeSpan TurnTime = TimeSpan.FromSeconds(4);
+
+    private int _orders;
+
+    /// <summary>BLOOM_BENCH_NETWORKS selects among the networks.</summary>
+    public static async Task Run()
+    {
+        Console.WriteLine(
+            "| network | work | a second, median | lowest, highest | in the first turn | median wait | processor time for each, ms "
+            + "| relative to the plain ledger | the parts |");
+        Console.WriteLine("|---|---|---|---|---|---|---|---|---|");
+        foreach (var (name, sealers, gateways) in new[] { ("cluster", 1, 1), ("gateways", 1, 2), ("four", 4, 2), ("sqlite", 1, 0) })
+        {
+            if (!RowFilter.HasNetwork(name)) continue;
+            var plan = new NetworkPlan(sealers, MinBlockTimeMs: 200) { Gateways = gateways };
+            await using var network =
+                await (gateways > 0 ? Deployment.OnPostgreSql(plan, Deployment.Untrusting) : Deployment.OnSqlite(plan, Deployment.Untrusting));
+            using var plain = network.Database is { } server ? await PlainLedger.Start(await server.CreateDatabase()) : null;
+            await network.DivideCoins(Payers.Count);
+            await new OrdersBenchmark(network, plain).Measure(name);
+        }
+
+        Console.WriteLine();
+    }
+
+    private async Task Measure(string name)
+    {
+        var (keys, client) = (network.Payers.Keys, await network.Entries[0].Client());
+        var apis = network.Entries.Select(entry => new NodeApi(new(entry.Api(""), "/"), Deployment.Token, TimeProvider.System)).ToList();
+        var overHttp = keys.Select((key, at) => new BloomWallet(apis[at % apis.Count], key)).ToList();
+        var overOrleans = keys.Select(key => client.OpenWallet(key)).ToList();
+        var paid = new List<int>();
+        (string, Func<int, Task>)[] floor = plain is null ? [] : [(Plain, plain.Pay)];
+        await Compare(name, WarmingTurns, Turns, [("Pay over HTTP", PayOverHttp), ("Pay over Orleans", n => Pay(overOrleans, n)), .. floor]);
+        if (name == "cluster")
+        {
+            await Compare(name, warming: 1, turns: 1,
+            [
+                ("a repeated id", n => Pay(overHttp, paid[n % paid.Count], isRepeated: true)),
+                ("FindOrder", n => overHttp[paid[n % paid.Count] % keys.Count].FindOrder($"{paid[n % paid.Count]}")),
+                ("a refusal for lack of money", n => Overdraw(overHttp[n % keys.Count], n)),
+            ]);
+        }
+
+        foreach (var owned in (IDisposable[])[.. overHttp, .. overOrleans, .. apis]) owned.Dispose();
+
+        async Task PayOverHttp(int number)
+        {
+            await Pay(overHttp, number);
+            lock (paid) paid.Add(number);
+        }
+    }
+
+    private async Task Compare(string title, int warming, int turns, (string Name, Func<int, Task> Work)[] ways)
+    {
+        var results = ways.ToDictionary(way => way.Name, _ => new List<Turn>());
+        for (var turn = 0; turn < warming + turns; turn++)
+        {
+            foreach (var (name, work) in ways) results[name].Add(await RunTurn(work, isPlain: name == Plain));
+        }
+
+        foreach (var (name, all) in results)
+        {
+            var own = all[warming..];
+            var ratio = results.TryGetValue(Plain, out var floor) ? $"{Median(own.Zip(floor[warming..], (a, b) => a.Cost / b.Cost)):0.0}" : "-";
+            var parts = own[0].Parts.Keys.Select(part => $"{part} {Median(own.Select(turn => turn.Parts[part])):0.00}");
+            Console.WriteLine(
+                $"| {title} | {name} | {Median(own.Select(turn => turn.Rate)):0} | {own.Min(turn => turn.Rate):0}, {own.Max(turn => turn.Rate):0} "
+                + $"| {all[0].Rate:0} | {Median(own.Select(turn => turn.Wait)):0} ms | {Median(own.Select(turn => turn.Cost)):0.00} "
+                + $"| {ratio} | {string.Join(", ", parts)} |");
+        }
+    }
+
+    private async Task<Turn> RunTurn(Func<int, Task> work, bool isPlain)
+    {
+        var before = await ReadCpu();
+        var (waits, seconds) = await CompletedWork.Repeat(Enumerable.Range(0, Callers), _ => work(Interlocked.Increment(ref _orders)), TurnTime);
+        var parts = (await ReadCpu()).Zip(before, (now, then) => (now.Name, Ms: (now.Cpu - then.Cpu).TotalMilliseconds / waits.Count))
+            .Where(part => part.Name is "PostgreSQL" or "callers" || isPlain == (part.Name == Plain))
+            .GroupBy(part => part.Name).ToDictionary(part => part.Key, part => part.Sum(one => one.Ms));
+        return new(waits.Count / seconds, Median(waits.Select(wait => wait.TotalMilliseconds)), parts);
+
+        async Task<(string Name, TimeSpan Cpu)[]> ReadCpu() =>
+            [.. await network.ReadCpu(), ("callers", Environment.CpuUsage.TotalTime), .. plain is null ? [] : new[] { (Plain, plain.Cpu) }];
+    }
+
+    private async Task Pay(List<BloomWallet> wallets, int number, bool isRepeated = false)
+    {
+        var payee = new Payee(network.Payers.Keys[(number + 1) % wallets.Count].Address, 1000);
+        var payout = await wallets[number % wallets.Count].Pay($"{number}", new WalletOrder(payee));
+        if (payout is not { IsFinal: true, Parts: [{ Receipt: not null }] } || payout.IsRepeated != isRepeated)
+            throw new InvalidOperationException($"order {number} was not paid once, with a receipt");
+    }
+
+    private async Task Overdraw(BloomWallet wallet, int number)
+    {
+        try
+        {
+            await wallet.Pay($"{number}", new WalletOrder(new Payee(network.Payers.Keys[0].Address, Chain.Constants.MaxAmount)));
+        }
+        catch (PaymentException refusal) when (refusal.Failure == PaymentFailure.Refused)
+        {
+            return;
+        }
+
+        throw new InvalidOperationException($"order {number} was paid without the money");
+    }
+
+    private static double Median(IEnumerable<double> values) => values.Order().ToList() is var sorted ? sorted[sorted.Count / 2] : 0;
+
+    /// <param name="Rate">The calls a second.</param>
+    /// <param name="Wait">The median time of a call, in milliseconds.</param>
+    /// <param name="Parts">The processor time of each kind of process for one call, in milliseconds.</param>
+    private sealed record Turn(double Rate, double Wait, Dictionary<string, double> Parts)
+    {
+        /// <summary>The processor time without that of the callers.</summary>
+        public double Cost => Parts.Where(part => part.Key != "callers").Sum(part => part.Value);
+    }
+}
