@@ -11,7 +11,7 @@ public sealed partial class GatewayMemoryTests
 {
     private const double KB = 1000, MB = 1000 * KB, MiB = 1 << 20;
 
-    /// <summary>The estimates for a peer with TLS and its grains, and for an open stream.</summary>
+    /// <summary>The estimates for a peer with TLS and its grains, and for an open stream or request.</summary>
     private const double Peer = 110 * KB, Stream = 32 << 10;
 
     /// <summary>The bounds that count bytes.</summary>
@@ -25,7 +25,8 @@ public sealed partial class GatewayMemoryTests
     [
         ("Bounds.Lobby", Peer), ("WebSettings.DefaultStreams", Stream), ("TrustedProxies.MaxWaiting", 3.5 * KB),
         ("IBanListGrain.Limit", 150), ("PaymentFollower.MaxPendingInAll", 2 * KB), ("PendingTransactions.MaxTransactions", 8.4 * KB),
-        ("ReadLimiter.MaxOpen", MiB), ("ReadLimiter.ReservedForPayments", MiB),
+        ("ReadLimiter.MaxOpen", MiB), ("ReadLimiter.ReservedForPayments", MiB), ("FinalityWaits.Limit", Stream),
+        ("FundsLine.MaxWaiting", Stream),
     ];
 
     [Fact]

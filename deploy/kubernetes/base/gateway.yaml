@@ -40,4 +40,4 @@ spec:
             limits:
               cpu: "2"
               # Enough for all bounds at once (docs/limits.md).
-              memory: 2560Mi
+              memory: 4096Mi
