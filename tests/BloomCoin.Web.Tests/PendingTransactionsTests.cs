@@ -197,7 +197,7 @@ public sealed class PendingTransactionsTests : IDisposable
         public Task<VoteSet?> FindCommits(int height, CancellationToken cancellation = default) =>
             throw new NotSupportedException();
 
-        public Task<FinalTransaction?> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation = default) =>
+        public Task<FinalTransaction?> FindWhenFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation = default) =>
             throw new NotSupportedException();
 
         public Task<ReceiptVotes?> FindReceiptVotes(int height, CancellationToken cancellation = default) =>

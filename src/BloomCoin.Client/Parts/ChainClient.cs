@@ -53,7 +53,7 @@ public interface IChainClient
 
     /// <summary>Returns a transaction with its receipt as soon as it is final; null after a wait of at most 8 s.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    Task<FinalTransaction?> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation = default);
+    Task<FinalTransaction?> FindWhenFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation = default);
 
     /// <summary>
     /// Returns the commits of the lowest block at or above a height for which the node has a quorum. They prove that this block and all
@@ -119,8 +119,8 @@ internal sealed class ChainClient(IGrainFactory grains, NodeCalls calls) : IChai
     public Task<FoundTransaction?> FindTransaction(Hash256 txid, CancellationToken cancellation = default) =>
         calls.Retry(() => Ledger.FindTransaction(txid), cancellation);
 
-    public Task<FinalTransaction?> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation = default) =>
-        calls.RetryLongPoll(() => Ledger.WaitUntilFinal(txid, longest), longest, cancellation);
+    public Task<FinalTransaction?> FindWhenFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation = default) =>
+        calls.RetryLongPoll(() => Ledger.FindWhenFinal(txid, longest), longest, cancellation);
 
     public Task<VoteSet?> FindCommits(int height, CancellationToken cancellation = default) =>
         calls.Retry(() => Ledger.FindCommits(height), cancellation);

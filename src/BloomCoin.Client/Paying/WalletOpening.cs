@@ -96,7 +96,7 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
     {
         try
         {
-            return await Translate(node.Chain.WaitUntilFinal(txid, longest, cancellation)) is { Found: var found } final
+            return await Translate(node.Chain.FindWhenFinal(txid, longest, cancellation)) is { Found: var found } final
                 ? new(BlockPlaceFacts.Of(found.Height, found.Header, found.Confirmations), final.ToReceipt())
                 : null;
         }

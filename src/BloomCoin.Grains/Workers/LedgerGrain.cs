@@ -31,7 +31,7 @@ internal sealed class LedgerGrain(
     /// <summary>How often the funds are read if a new block arrives each time.</summary>
     private const int MaxReads = 5;
 
-    public Task Invoke(IIncomingGrainCallContext context) => context is { MethodName: nameof(WaitUntilFinal), SourceId: { } client }
+    public Task Invoke(IIncomingGrainCallContext context) => context is { MethodName: nameof(FindWhenFinal), SourceId: { } client }
         ? waits.Run(client, context.Invoke)
         : ReaderQueue.AsReader(context.Invoke);
 
@@ -112,7 +112,7 @@ internal sealed class LedgerGrain(
     public Task<FoundTransaction?> FindTransaction(Hash256 txid) => Ask(QueryTimeout, end => queries.FindTransaction(txid, end));
 
     [NoProfiling]   // the dashboard would show the wait as the duration of a call
-    public Task<FinalTransaction?> WaitUntilFinal(Hash256 txid, TimeSpan longest)
+    public Task<FinalTransaction?> FindWhenFinal(Hash256 txid, TimeSpan longest)
     {
         var wait = TimeSpan.FromSeconds(Math.Clamp(longest.TotalSeconds, 0, IFinalTransactions.MaxSeconds));
         return Ask(wait + QueryTimeout, end => finals.Wait(txid, wait, ReceiptNeed.Usual, end));

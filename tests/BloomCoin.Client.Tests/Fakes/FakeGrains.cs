@@ -111,8 +111,8 @@ internal sealed class FakeLedgerGrain(FakeNode node) : Grain, ILedgerGrain
 
     public Task<FoundTransaction?> FindTransaction(Hash256 txid) => ((IChainClient)node).FindTransaction(txid, CancellationToken.None);
 
-    public Task<FinalTransaction?> WaitUntilFinal(Hash256 txid, TimeSpan longest) =>
-        ((IChainClient)node).WaitUntilFinal(txid, longest, CancellationToken.None);
+    public Task<FinalTransaction?> FindWhenFinal(Hash256 txid, TimeSpan longest) =>
+        ((IChainClient)node).FindWhenFinal(txid, longest, CancellationToken.None);
 
     public Task<VoteSet?> FindCommits(int height) => ((IChainClient)node).FindCommits(height, CancellationToken.None);
 

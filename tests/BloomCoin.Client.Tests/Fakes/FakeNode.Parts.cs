@@ -72,7 +72,7 @@ internal sealed partial class FakeNode :
 
     Task<MinerState?> IMinersClient.GetState(int number, CancellationToken cancellation) => GetMiner(number, cancellation);
 
-    async Task<FinalTransaction?> IChainClient.WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation) =>
+    async Task<FinalTransaction?> IChainClient.FindWhenFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation) =>
         await ((IChainClient)this).FindTransaction(txid, cancellation) is { Confirmations: null or { IsFinal: true } } found
             ? new(found, Receipt: null)
             : null;

@@ -33,7 +33,7 @@ public sealed class RepeatedCallsTests
             () => node.Chain.FindBlock(_node.Best[0]), () => node.Chain.GetBlockAt(0), () => node.Chain.ListBlocks(0, 1),
             () => node.Chain.FindBlockOf(transaction.Id), () => node.Chain.FindCommits(0), () => sealer.Resume(default),
             () => node.Chain.FindTransaction(transaction.Id), () => node.Chain.FindReceiptVotes(0),
-            () => node.Chain.WaitUntilFinal(transaction.Id, TimeSpan.Zero),
+            () => node.Chain.FindWhenFinal(transaction.Id, TimeSpan.Zero),
             () => node.Chain.GetAmendments(), () => node.Chain.Approve(amendment), () => sealer.DeclareLost("sealer:8333", default),
             () => sealer.DeclareAllLost("203.0.113.7", default), () => sealer.ListKnownNodes(default), () => sealer.FindFirstStart(default),
             () => sealer.PermitFirstStart(default, default),

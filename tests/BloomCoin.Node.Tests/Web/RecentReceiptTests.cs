@@ -51,7 +51,7 @@ public sealed class RecentReceiptTests(PostgreSqlServer server)
             Assert.Equal(plain, Print(waited.Receipt));
             var usual = await api.Get($"transactions/{txid}", ApiJson.Default.FoundTransactionFacts);
             Assert.Equal(Describe(usual), Describe(waited with { Receipt = null }));
-            if (id != "first") Assert.Equal(plain, Print((await client.Node.Chain.WaitUntilFinal(txid, TimeSpan.Zero))!.ToReceipt()));
+            if (id != "first") Assert.Equal(plain, Print((await client.Node.Chain.FindWhenFinal(txid, TimeSpan.Zero))!.ToReceipt()));
         }
 
         Assert.Equal(HttpStatusCode.NotFound, await api.Status(HttpMethod.Get, $"transactions/{default(Hash256)}?wait=1&receipt=true"));

@@ -53,8 +53,8 @@ public sealed class ShortReadsTests
         string[] expected =
         [
             "Amendment.GetAmendments", "Chain.GetEnd", "Chain.GetIdentity", "Chain.GetTip", "EventLog.Read", "Finality.GetView",
-            "Finality.IsFinal", "Ledger.FindCommits", "Ledger.FindReceiptVotes", "Ledger.FindTransaction", "Ledger.GetBalance",
-            "Ledger.WaitUntilFinal", "Mempool.Find", "Mempool.FindContested", "Mempool.FindPaying", "Mempool.FindSpent", "MergeLog.Read",
+            "Finality.IsFinal", "Ledger.FindCommits", "Ledger.FindReceiptVotes", "Ledger.FindTransaction", "Ledger.FindWhenFinal",
+            "Ledger.GetBalance", "Mempool.Find", "Mempool.FindContested", "Mempool.FindPaying", "Mempool.FindSpent", "MergeLog.Read",
             "Peer.GetRecord", "Peer.GetState", "Vitals.GetVitals",
         ];
         Assert.Equal(expected, queries.Order(StringComparer.Ordinal));

@@ -24,7 +24,7 @@ internal sealed class ClientQueries(ReadLimiter limiter, IGatheredLookUps gather
     [
         .. Of<ILedgerGrain>(
             nameof(ILedgerGrain.GetBalance), nameof(ILedgerGrain.FindTransaction), nameof(ILedgerGrain.FindCommits),
-            nameof(ILedgerGrain.FindReceiptVotes), nameof(ILedgerGrain.WaitUntilFinal)),
+            nameof(ILedgerGrain.FindReceiptVotes), nameof(ILedgerGrain.FindWhenFinal)),
         .. Of<IChainGrain>(nameof(IChainGrain.GetTip), nameof(IChainGrain.GetEnd), nameof(IChainGrain.GetIdentity)),
         .. Of<IMempoolGrain>(
             nameof(IMempoolGrain.Find), nameof(IMempoolGrain.FindSpent), nameof(IMempoolGrain.FindContested),
