@@ -8,6 +8,8 @@ internal abstract class NodeStub : IWalletNode
 {
     public bool IsOneNode { get; set; }
 
+    public string? Trouble { get; set; }
+
     /// <summary>Returns the first claim of each name among the transactions of one payer.</summary>
     public static List<ClaimFacts> ClaimsOf(
         IEnumerable<(Transaction Transaction, BlockPlaceFacts? Block)> all, UInt128[] names, Func<Transaction, ulong>? feeOf = null) =>
@@ -68,7 +70,7 @@ internal abstract class NodeStub : IWalletNode
 
     public Task<ulong?> FindFee(Transaction transaction, CancellationToken cancellation) => Task.FromResult<ulong?>(null);
 
-    public Task<string?> FindTrouble(CancellationToken cancellation) => Task.FromResult<string?>(null);
+    public Task<string?> FindTrouble(CancellationToken cancellation) => Task.FromResult(Trouble);
 
     public IAsyncEnumerable<PaymentEventFacts> Follow(Hash256 address, string? after, CancellationToken cancellation) =>
         throw new NotSupportedException();

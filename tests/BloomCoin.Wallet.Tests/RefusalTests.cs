@@ -181,6 +181,14 @@ public sealed class RefusalTests : IDisposable
         Assert.Equal(lookUps, requests);
     }
 
+    [Fact]
+    public async Task An_only_node_that_is_behind_proves_no_lack_of_money()
+    {
+        _chain.Fund(_key.Address, 1);
+        (_node.IsOneNode, _node.Trouble) = (true, "the node is 5 blocks behind");
+        Assert.Equal(_node.Trouble, (await Assert.ThrowsAsync<NodeException>(() => _wallet.Pay("x", Order))).Message);
+    }
+
     [Theory, InlineData(0, 2, true), InlineData(1, 1, true), InlineData(1, 2, false)]
     public async Task No_other_refusal_has_a_missing_amount(ulong amount, ulong rate, bool mayPay)
     {

@@ -68,7 +68,10 @@ internal sealed class NodeView(SharedReads reads, Rounds rounds)
         var need = isOfAll ? ListNeed.WithClaim : mayBeRecent ? ListNeed.Recent : ListNeed.New;
         var answers = await AskEach(async () =>
         {
+            // An answer over Orleans does not say that its node is behind, so a list that may confirm a refusal needs this question.
+            var trouble = isOfAll && Node.IsOneNode ? await Node.FindTrouble(_cancellation) : null;
             var ((list, claim), whyBehind) = await reads.FindFunds(name, need, _cancellation);
+            whyBehind ??= trouble;
             var isBehind = whyBehind is null && reads.IsBehind(list.Facts.Height);
             var funds = new FundsFacts(name, list, claim) { WhyBehind = whyBehind, IsBehind = isBehind, IsOfAll = isOfAll };
             return new NodeAnswer<FundsFacts>(funds, isBehind ? "the node is behind another one" : whyBehind);
