@@ -33,11 +33,11 @@ public sealed partial class GrainMethodTests
     [Fact]
     public void The_right_to_read_allows_only_queries() => Rule.Check(
         "A method with Right.Read changes nothing, and its name shows that.",
-        "Begin the name of a query with Get, Find, List, Read, Describe, Is or WaitUntil. Give any other method a higher right.",
+        "Begin the name of a query with Get, Find, List, Read, Describe or Is. Give any other method a higher right.",
         from method in Methods
         where method.GetCustomAttribute<NeedsAttribute>()?.Right == Right.Read && !Query().IsMatch(method.Name)
         select $"{method.DeclaringType}.{method.Name}");
 
-    [GeneratedRegex("^(Get|Find|List|Read|Describe|Is[A-Z]|Trusts|WaitUntil)", RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking)]
+    [GeneratedRegex("^(Get|Find|List|Read|Describe|Is[A-Z]|Trusts)", RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking)]
     private static partial Regex Query();
 }

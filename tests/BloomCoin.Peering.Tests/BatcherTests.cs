@@ -1,5 +1,4 @@
 using System.Threading.Channels;
-using BloomCoin.Testing;
 using Microsoft.Extensions.Time.Testing;
 
 namespace BloomCoin.Peering.Tests;
@@ -43,16 +42,15 @@ public sealed class BatcherTests
         var first = _batcher.Ask(1, default);
         await NextCall();
         var second = _batcher.Ask(2, default);
-        await Eventually.True("the next call has begun", TimeSpan.FromMilliseconds(10), () =>
-        {
-            _time.Advance(TimeSpan.FromSeconds(1));
-            return Task.FromResult(_calls.Reader.Count > 0);
-        });
-        (await NextCall()).End.SetResult();
+        var next = NextCall();
+
+        // The batcher sets its timer a moment after the call has begun.
+        for (; !next.IsCompleted; await Task.Yield()) _time.Advance(TimeSpan.FromSeconds(1));
+        (await next).End.SetResult();
         Assert.Equal((-2, false), (await second, first.IsCompleted));
     }
 
-    private Task<Call> NextCall() => _calls.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Limit);
+    private Task<Call> NextCall() => _calls.Reader.ReadAsync().AsTask().WaitAsync(TimeSpan.FromMinutes(3));
 
     private sealed record Call(int[] Questions, TaskCompletionSource End);
 }

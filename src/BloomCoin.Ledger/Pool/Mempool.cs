@@ -189,7 +189,7 @@ internal sealed partial class Mempool : IDisposable
     private async Task<SubmitReport> Submit(Submission call)
     {
         if (call.Transactions.Count > MaxBatch)
-            throw new ArgumentException($"{call.Transactions.Count} transactions were submitted in one call; the limit is {MaxBatch}");
+            throw new ArgumentException($"{call.Transactions.Count} transactions were submitted; a call may have {MaxBatch}", nameof(call));
 
         try
         {

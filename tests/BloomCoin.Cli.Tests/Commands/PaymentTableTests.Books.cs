@@ -81,9 +81,10 @@ public sealed partial class PaymentTableTests
         await page.Run("bloom payments whole.csv --after 0");
 
         // Ctrl+C ends the import at any byte. A row that fails leaves fewer rows than the file has lines.
+        int[] cuts = [3, 12, 60, 130, 200];
         string[] faults =
         [
-            .. new[] { 3, 12, 60, 130, 200 }.Select(lost => Invariant($"bloom() {{ head -c -{lost} whole.csv > new.csv; }}")),
+            .. cuts.Select(lost => Invariant($"bloom() {{ head -c -{lost} whole.csv > new.csv; }}")),
             "bloom() { head -n -1 whole.csv > new.csv; }", "bloom() { sed 2d whole.csv > new.csv; }; wc() { command wc -l < whole.csv; }",
         ];
         foreach (var fault in faults) Assert.NotEqual(0, (await page.Try($"{fault}\n{page.LoadSqlite}")).Code);
