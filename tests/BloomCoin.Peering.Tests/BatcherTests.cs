@@ -28,9 +28,11 @@ public sealed class BatcherTests
 
         call.End.SetResult();
         Assert.Equal(-1, await first);
-        Assert.Equal([2, 4, 5], (call = await NextCall()).Questions);
+        call = await NextCall();
+        Assert.Equal([2, 4, 5], call.Questions);
         call.End.SetException(new TimeoutException());
-        Assert.Equal([6], (call = await NextCall()).Questions);
+        call = await NextCall();
+        Assert.Equal([6], call.Questions);
         call.End.SetResult();
         await Assert.ThrowsAsync<TimeoutException>(() => others[2]);
         Assert.Equal(-6, await others[4]);
