@@ -25,12 +25,12 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0   # the tests of upgrades build earlier versions from the history
+          fetch-depth: 0   # the tests of upgrades build the last release from the history
           persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
-      - name: Keep the builds of earlier versions
+      - name: Keep the build of the last release
         if: matrix.part == 'shipping'
         uses: actions/cache@v5
         with:

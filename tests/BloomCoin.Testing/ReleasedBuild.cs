@@ -2,7 +2,7 @@ using BloomCoin.Testing.Processes;
 
 namespace BloomCoin.Testing;
 
-/// <summary>The versions in tests/releases.txt, which tests/build-release builds from the git history once on each machine.</summary>
+/// <summary>The versions in tests/releases.txt. tests/build-release builds the last one from the git history, once on a machine.</summary>
 public static class ReleasedBuild
 {
     /// <summary>The version and the commit of each release.</summary>
@@ -12,6 +12,8 @@ public static class ReleasedBuild
             .Where(line => line is [>= '0' and <= '9', ..]).Select(line => line.Split(' ')),
     ];
 
+    private static readonly Lazy<Task<string>> Folder = new(Build);
+
     /// <summary>The released versions, oldest first.</summary>
     public static IReadOnlyList<string> Versions { get; } = [.. Releases.Select(release => release[0])];
 
@@ -19,21 +21,14 @@ public static class ReleasedBuild
 
     public static string LastCommit => Releases[^1][1];
 
-    /// <summary>Returns a released version and all later ones.</summary>
-    public static IEnumerable<string> Since(string first) => Versions.Contains(first)
-        ? Versions.SkipWhile(version => version != first)
-        : throw new ArgumentException($"{first} is not in tests/releases.txt", nameof(first));
+    /// <summary>Returns a path in the folder of the last release. tests/build-release says what is there.</summary>
+    public static async Task<string> PathOf(string path) => Path.Combine(await Folder.Value, path);
 
-    /// <summary>Returns the node of a version, for <see cref="ChildProcess.Start"/>.</summary>
-    public static Task<string> ProgramOf(string version) => PathOf(version, "Node/BloomCoin.Node");
-
-    /// <summary>Returns a path in the folder of a version. tests/build-release says what is there.</summary>
-    public static async Task<string> PathOf(string version, string path)
+    private static async Task<string> Build()
     {
-        await using var build =
-            ChildProcess.StartCommand("build-release", ["bash", RepositoryFile.Path("tests", "build-release"), version]);
+        await using var build = ChildProcess.StartCommand("build-release", ["bash", RepositoryFile.Path("tests", "build-release")]);
         return await build.Exit(within: TimeSpan.FromMinutes(10)) == 0
-            ? Path.Combine(build.Output.Single(), path)
+            ? build.Output.Single()
             : throw new InvalidOperationException(build.Everything);
     }
 }

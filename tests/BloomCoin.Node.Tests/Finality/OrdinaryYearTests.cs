@@ -6,7 +6,7 @@ namespace BloomCoin.Node.Tests.Finality;
 
 /// <summary>
 /// No ordinary event makes an only sealer wait for its operator. PlaceTests of Ledger.Tests has the boots of a machine and of a container,
-/// and ReleasedDataTests the upgrades.
+/// and RecordedNetworksTests the upgrades.
 /// </summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Trait("Needs", "Time")]

@@ -99,12 +99,10 @@ internal sealed record NodeSettings(NodeStore Store, string Network = "mainnet",
     /// <summary>The token with which the Orleans clients of tests operate. As a named one, it leaves local programs their rights.</summary>
     public const string ClientToken = "a token for Orleans clients";
 
-    private const string Current = "BloomCoin.Node";
-
     public bool HasClientToken { get; init; } = true;
 
     /// <summary>The program to run; the current version by default.</summary>
-    public string Program { get; init; } = Current;
+    public string Program { get; init; } = "BloomCoin.Node";
 
     /// <summary>Whether the node names its slow parts, as in production. Tests fill the processors, so by default it does not.</summary>
     public bool NamesSlowParts { get; init; }
@@ -137,8 +135,8 @@ internal sealed record NodeSettings(NodeStore Store, string Network = "mainnet",
         $"--Bloom:Gateway:{Trust}",
         "--Bloom:Gateway:BandwidthLimit=0",   // no limit, because tests transfer whole chains; other tests cover the limit
         RoundsPerSecond is { } pace ? $"--Bloom:Mining:RoundsPerSecond={pace}" : "--Bloom:Mining:Enabled=false",
-        .. NamesSlowParts || Program != Current ? Array.Empty<string>() : ["--Bloom:SlowAfterMs=0"],
-        .. Program != Current || !HasClientToken ? Array.Empty<string>()
+        .. NamesSlowParts ? Array.Empty<string>() : ["--Bloom:SlowAfterMs=0"],
+        .. !HasClientToken ? Array.Empty<string>()
             : [$"--Bloom:Http:Tokens:tests:Token={ClientToken}", "--Bloom:Http:Tokens:tests:Rights=operate"],
         .. More,
         .. Store.Arguments,

@@ -11,12 +11,12 @@ public sealed class ReleasedClientsTests
     [Fact]
     public async Task The_last_bloom_pays_reads_and_operates_while_the_last_sample_follows()
     {
-        using var network = new ReleasedNetwork(ReleasedBuild.Last);
+        using var network = new ReleasedNetwork();
         await network.Create();
         using var store = NodeStore.Sqlite();
-        await using var node = await HostedNode.Start(network.Settings(store, seals: true));
-        var sample = await ReleasedBuild.PathOf(ReleasedBuild.Last, "Client.Sample/BloomCoin.Client.Sample");
-        string[] client = [$"--Bloom:Client:Gateways:0={node.Ports.ClientAddress}", "--Bloom:Client:ConnectTimeout=00:02:00"];
+        await using var node = await HostedNode.Start(network.Settings(store));
+        var sample = await ReleasedBuild.PathOf("Client.Sample/BloomCoin.Client.Sample");
+        var client = ClientOf(node);
         await using var follower = ChildProcess.Start(sample, client);
         await follower.Line("shop, height ");
 
@@ -39,13 +39,13 @@ public sealed class ReleasedClientsTests
     [Fact, NeedsLinux("Unix sockets")]
     public async Task The_last_clients_read_the_status_of_a_sealer_without_its_agent()
     {
-        using var network = new ReleasedNetwork(ReleasedBuild.Last);
+        using var network = new ReleasedNetwork();
         await network.Create();
         var keyFile = network.PathOf("sealer-1.key");
         var lines = (await File.ReadAllLinesAsync(keyFile)).Where(line => line.StartsWith("address", StringComparison.Ordinal));
         await File.WriteAllLinesAsync(keyFile, [.. lines, $"agent {network.PathOf("absent.sock")}"]);
         using var store = NodeStore.Sqlite();
-        await using var node = await HostedNode.Start(network.Settings(store, seals: true));
+        await using var node = await HostedNode.Start(network.Settings(store));
         await Eventually.Passes(async () =>
         {
             await using var status = await network.Launch(node, "status");
@@ -54,29 +54,10 @@ public sealed class ReleasedClientsTests
             Assert.Contains("absent.sock does not run", text);
         });
 
-        // Over Orleans, the wait is a number that the released enum may lack.
-        var libraries = await ReleasedBuild.PathOf(ReleasedBuild.Last, "Client.Sample");
-        await File.WriteAllTextAsync(network.PathOf("application.csproj"), ConsoleProject.With($"""
-            <Reference Include="{libraries}/*.dll" Exclude="{libraries}/BloomCoin.Client.Sample.dll" />
-            """));
-        await File.WriteAllTextAsync(network.PathOf("Program.cs"), """
-            using BloomCoin.Client;
-            using Microsoft.Extensions.DependencyInjection;
-            using Microsoft.Extensions.Hosting;
-
-            [assembly: Orleans.ApplicationPart("BloomCoin.Abstractions"), Orleans.ApplicationPart("BloomCoin.Client")]
-
-            var builder = Host.CreateApplicationBuilder(args);
-            builder.Services.AddBloomCoinClient(builder.Configuration);
-            using var host = builder.Build();
-            await host.StartAsync();
-            var node = host.Services.GetRequiredService<IBloomClient>();
+        await using var application = await network.LaunchApplication("""
             var (chain, miner) = (await node.Chain.GetIdentity(), await node.Miners.GetState(0));
             Console.WriteLine($"{chain.Network} waits for {(int?)miner?.WaitsFor}");
-            """);
-        string[] client = [$"--Bloom:Client:Gateways:0={node.Ports.ClientAddress}", "--Bloom:Client:ConnectTimeout=00:02:00"];
-        await using var application = ChildProcess.StartCommand(
-            "application", ["dotnet", "run", "--disable-build-servers", "-p:UseAppHost=false", "--", .. client], network.PathOf(""));
+            """, node);
         Assert.Contains("shop waits for 12", (await application.ExitAndLines()).Lines);
     }
 }

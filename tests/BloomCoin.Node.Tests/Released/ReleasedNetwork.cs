@@ -1,72 +1,38 @@
 using BloomCoin.Node.Tests.Processes;
-using BloomCoin.Testing.Agents;
 using BloomCoin.Wallet;
 
 namespace BloomCoin.Node.Tests.Released;
 
-/// <summary>A network that the <c>bloom</c> of a release creates and uses, with what that release can do.</summary>
-internal sealed class ReleasedNetwork(string version) : IDisposable
+/// <summary>A network that the <c>bloom</c> of the last release creates and uses.</summary>
+internal sealed class ReleasedNetwork : IDisposable
 {
     public const string Payee = "5914d7dd76d26e99bc263bc9fa339db314efd7b21db8913d218bbe78e393f4b4";
 
     private readonly DirectoryInfo _folder = StoreFolder.Create("bloom-released-");
 
-    public string Version => version;
-
-    /// <summary>Whether the release lacks allocations, references, and backups of SQLite.</summary>
-    public bool IsFirst => !IsSince("0.2.0");
-
-    public bool HasJournalAndReceipts => IsSince("0.3.0");
-
-    public bool HasSigners => IsSince("0.15.0");
-
     public string Definition => PathOf("network.json");
 
-    public string PayerKey => PathOf(IsFirst ? "sealer-1.key" : "treasury.key");
+    public string PayerKey => PathOf("treasury.key");
 
     public string PathOf(string file) => Path.Combine(_folder.FullName, "shop", file);
 
-    public Task Create(int sealers = 1) => Run(node: null,
-    [
-        "network", "new", "shop", $"--sealers={sealers}", "--block-time=2s",
-        .. If(!IsFirst, "--coins=1000"), .. If(IsSince("0.6.0"), "--min-block-time=200ms"),
-    ]);
+    public Task Create(int sealers = 1) =>
+        Run(node: null, "network", "new", "shop", $"--sealers={sealers}", "--block-time=2s", "--coins=100000", "--min-block-time=200ms");
 
-    /// <summary>Gives the keys of the sealer and the payer to an agent, and lets the release write their files anew.</summary>
-    public async Task MoveKeysTo(AgentProcess agent)
-    {
-        foreach (var file in (string[])[PathOf("sealer-1.key"), PayerKey])
-        {
-            agent.MoveKey(file);
-            var address = (await File.ReadAllLinesAsync(file))[0].Split(' ')[1];
-            File.Delete(file);
-            await Run(node: null, "keygen", file, $"--agent={agent.Socket}", $"--address={address}");
-        }
-    }
-
-    /// <summary>Returns the settings of a sealer's node. While it does not seal, its answers stay the same.</summary>
-    public NodeSettings Settings(NodeStore store, bool seals, int sealer = 1) => new(store, Definition, RoundsPerSecond: seals ? 100 : null)
+    public NodeSettings Settings(NodeStore store, int sealer = 1) => new(store, Definition, RoundsPerSecond: 100)
     {
         More = [$"--Bloom:Mining:KeyFile={PathOf($"sealer-{sealer}.key")}"],
     };
 
     /// <summary>Returns the command that pays one coin, and waits until the payment is final.</summary>
-    public string[] Pay(string id) =>
-        ["pay", PayerKey, Payee, "1", "--wait", .. If(!IsFirst, $"--reference={id}"), .. If(HasJournalAndReceipts, $"--id={id}")];
-
-    /// <summary>Replaces the payer's key. The new key takes the place of the former one's file.</summary>
-    public async Task Rekey(TestNode node)
-    {
-        await Run(node, "rekey", PayerKey, PathOf("next.key"));
-        File.Move(PathOf("next.key"), PayerKey, overwrite: true);
-    }
+    public string[] Pay(string id) => ["pay", PayerKey, Payee, "1", $"--reference={id}", $"--id={id}"];
 
     public static string TxidOf(string payment) =>
         Assert.Single(payment.Split('\n'), line => line.StartsWith("txid ", StringComparison.Ordinal))["txid".Length..].Trim();
 
     /// <summary>Starts the release's <c>bloom</c>.</summary>
     public async Task<ChildProcess> Launch(TestNode? node, params string[] arguments) => ChildProcess.Start(
-        await ReleasedBuild.PathOf(version, "Cli/bloom"), [.. If(node is not null, $"--node={node?.Ports.HttpEndpoint}"), .. arguments],
+        await ReleasedBuild.PathOf("Cli/bloom"), node is null ? arguments : [$"--node={node.Ports.HttpEndpoint}", .. arguments],
         _folder.FullName, environment: [(NodeApi.TokenVariable, NodeProcess.Token)]);
 
     /// <summary>Runs the release's <c>bloom</c>, which must succeed, and returns its output.</summary>
@@ -77,9 +43,43 @@ internal sealed class ReleasedNetwork(string version) : IDisposable
         return string.Join('\n', bloom.Output);
     }
 
+    /// <summary>Builds an application with the libraries of the release, and starts it as an Orleans client of some silos.</summary>
+    /// <param name="statements">What it does with its <c>IBloomClient node</c>, in the folder of the network.</param>
+    /// <param name="silos">The silos.</param>
+    public async Task<ChildProcess> LaunchApplication(string statements, params IEnumerable<TestNode> silos)
+    {
+        var libraries = await ReleasedBuild.PathOf("Client.Sample");
+        await File.WriteAllTextAsync(PathOf("application.csproj"), ConsoleProject.With($"""
+            <Reference Include="{libraries}/*.dll" Exclude="{libraries}/BloomCoin.Client.Sample.dll" />
+            <None Include="{libraries}/runtimes/$(NETCoreSdkPortableRuntimeIdentifier)/native/*" CopyToOutputDirectory="Always"
+                  Link="%(Filename)%(Extension)" />
+            """));
+        await File.WriteAllTextAsync(PathOf("Program.cs"), $"""
+            using BloomCoin.Client;
+            using Microsoft.Extensions.DependencyInjection;
+            using Microsoft.Extensions.Hosting;
+
+            [assembly: Orleans.ApplicationPart("BloomCoin.Abstractions"), Orleans.ApplicationPart("BloomCoin.Client")]
+
+            var builder = Host.CreateApplicationBuilder(args);
+            builder.Services.AddBloomCoinClient(builder.Configuration);
+            using var host = builder.Build();
+            await host.StartAsync();
+            var node = host.Services.GetRequiredService<IBloomClient>();
+            {statements}
+            """);
+        await using var build = ChildProcess.StartCommand(
+            "build", ["dotnet", "build", "--disable-build-servers", "-p:UseAppHost=false", "-o", "out"], PathOf(""));
+        Assert.True(await build.Exit() == 0, build.Everything);
+        return ChildProcess.Start(PathOf("out/application"), ClientOf(silos), PathOf(""));
+    }
+
+    /// <summary>Returns the settings of an Orleans client.</summary>
+    public static string[] ClientOf(params IEnumerable<TestNode> silos) =>
+    [
+        .. silos.Select((silo, index) => $"--Bloom:Client:Gateways:{index}={silo.Ports.ClientAddress}"),
+        "--Bloom:Client:ConnectTimeout=00:02:00",
+    ];
+
     public void Dispose() => _folder.Delete(recursive: true);
-
-    private static string[] If(bool condition, string argument) => condition ? [argument] : [];
-
-    private bool IsSince(string first) => ReleasedBuild.Since(first).Contains(version);
 }
