@@ -9,6 +9,9 @@ internal sealed class NodeView(SharedReads reads, Rounds rounds)
 {
     private readonly CancellationToken _cancellation = rounds.Cancellation;
 
+    /// <summary>Why an only node was not current when it was last asked; null if it was.</summary>
+    private string? _trouble;
+
     public IWalletNode Node => reads.Node;
 
     public Rounds Rounds => rounds;
@@ -69,9 +72,9 @@ internal sealed class NodeView(SharedReads reads, Rounds rounds)
         var answers = await AskEach(async () =>
         {
             // An answer over Orleans does not say that its node is behind, so a list that may confirm a refusal needs this question.
-            var trouble = isOfAll && Node.IsOneNode ? await Node.FindTrouble(_cancellation) : null;
+            if (Node.IsOneNode && (isOfAll || _trouble is not null)) _trouble = await Node.FindTrouble(_cancellation);
             var ((list, claim), whyBehind) = await reads.FindFunds(name, need, _cancellation);
-            whyBehind ??= trouble;
+            whyBehind ??= _trouble;
             var isBehind = whyBehind is null && reads.IsBehind(list.Facts.Height);
             var funds = new FundsFacts(name, list, claim) { WhyBehind = whyBehind, IsBehind = isBehind, IsOfAll = isOfAll };
             return new NodeAnswer<FundsFacts>(funds, isBehind ? "the node is behind another one" : whyBehind);
