@@ -57,7 +57,8 @@ public sealed class PaymentTests
         "the balance is 5.00 coins, and 5.00000001 coins are needed, the fee included",
         [Purses.Coin(2 * Bloom, 1), Purses.Coin(3 * Bloom, 2)],
         5 * Bloom,
-        PaymentFee.Fixed(1));
+        PaymentFee.Fixed(1),
+        missing: 1);
 
     [Fact]
     public void Coins_that_cost_more_than_they_are_worth_do_not_count() => AssertRefused(
@@ -66,7 +67,8 @@ public sealed class PaymentTests
         + "and 1.00000156 coins are needed, the fee included",
         [Purses.Coin(Bloom, 1), Purses.Coin(100, 2), Purses.Coin(99, 3)],
         Bloom,
-        PaymentFee.PerByte(1));
+        PaymentFee.PerByte(1),
+        missing: 256);   // the fee with a second input
 
     [Fact]
     public void An_empty_purse_pays_nothing() => AssertRefused(
@@ -74,7 +76,8 @@ public sealed class PaymentTests
         "the balance is 0.00 coins, and 0.00000001 coins are needed, the fee included",
         [],
         1,
-        PaymentFee.Fixed(0));
+        PaymentFee.Fixed(0),
+        missing: 1);
 
     [Fact]
     public void An_amount_of_zero_is_rejected() =>
@@ -103,7 +106,7 @@ public sealed class PaymentTests
     [Fact]
     public void Insufficient_funds_in_many_coins_are_reported_with_the_total_sum() => AssertRefused(
         PaymentFault.InsufficientFunds, "the balance is 0.012 coins, and 1.00 coins are needed, the fee included",
-        Hoard(1200), Bloom, PaymentFee.Fixed(0));
+        Hoard(1200), Bloom, PaymentFee.Fixed(0), missing: 98_800_000);
 
     [Fact]   // anyone can send tiny outputs to an address
     public void A_purse_keeps_the_largest_coins_and_the_sum_of_all()
@@ -122,9 +125,10 @@ public sealed class PaymentTests
         return payment;
     }
 
-    private static void AssertRefused(PaymentFault fault, string reason, IEnumerable<SpendableCoin> coins, ulong amount, PaymentFee fee)
+    private static void AssertRefused(
+        PaymentFault fault, string reason, IEnumerable<SpendableCoin> coins, ulong amount, PaymentFee fee, ulong missing = 0)
     {
         Assert.False(Payment.TryBuild(new Purse(coins), new(Purses.Bob, amount, fee, Purses.Alice), out _, out var refusal));
-        Assert.Equal(new PaymentRefusal(fault, reason), refusal);
+        Assert.Equal(new PaymentRefusal(fault, reason) { Missing = missing }, refusal);
     }
 }
