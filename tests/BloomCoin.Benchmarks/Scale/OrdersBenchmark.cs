@@ -1,4 +1,5 @@
 using BloomCoin.Benchmarks.Payments;
+using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Keys;
 using BloomCoin.Wallet;
@@ -14,7 +15,7 @@ internal sealed class OrdersBenchmark(Deployment network, PlainLedger? plain)
 {
     private const int Callers = 200, Turns = 5, WarmingTurns = 4;
 
-    private const string Plain = "plain ledger";
+    private const string Plain = "plain ledger", Aged = "aged";
 
     private static readonly TimeSpan TurnTime = TimeSpan.FromSeconds(4);
 
@@ -27,22 +28,54 @@ internal sealed class OrdersBenchmark(Deployment network, PlainLedger? plain)
             "| network | work | a second, median | lowest, highest | in the first turn | median wait | processor time for each, ms "
             + "| relative to the plain ledger | the parts |");
         Console.WriteLine("|---|---|---|---|---|---|---|---|---|");
-        foreach (var (name, sealers, gateways) in new[] { ("cluster", 1, 1), ("gateways", 1, 2), ("four", 4, 2), ("sqlite", 1, 0) })
+        (string, int, int)[] networks = [("cluster", 1, 1), ("gateways", 1, 2), ("four", 4, 2), ("sqlite", 1, 0), (Aged, 1, 1)];
+        foreach (var (name, sealers, gateways) in networks)
         {
             if (!RowFilter.HasNetwork(name)) continue;
             var plan = new NetworkPlan(sealers, MinBlockTimeMs: 200) { Gateways = gateways };
-            await using var network =
-                await (gateways > 0 ? Deployment.OnPostgreSql(plan, Deployment.Untrusting) : Deployment.OnSqlite(plan, Deployment.Untrusting));
+            await using var network = await (gateways > 0
+                ? Deployment.OnPostgreSql(plan, Deployment.Untrusting)
+                : Deployment.OnSqlite(plan, Deployment.Untrusting));
             using var plain = network.Database is { } server ? await PlainLedger.Start(await server.CreateDatabase()) : null;
-            await network.DivideCoins(Payers.Count);
-            await new OrdersBenchmark(network, plain).Measure(name);
+            var benchmark = new OrdersBenchmark(network, plain);
+            await (name == Aged ? benchmark.MeasureRarePayers() : benchmark.Measure(name));
         }
 
         Console.WriteLine();
     }
 
+    /// <summary>Lets each account pay once, with a coin from anywhere in a long chain. No cache has that coin or its source.</summary>
+    private async Task MeasureRarePayers()
+    {
+        const int Accounts = 50_000, Step = 50_000;
+        var payments = int.TryParse(Environment.GetEnvironmentVariable("BLOOM_BENCH_PAYMENTS"), out var set) ? set : 1_000_000;
+        var (apart, next) = (payments / Accounts, -1);
+        await network.DivideCoins(Step);
+        foreach (var numbers in Enumerable.Range(0, payments).Chunk(Step))
+            await new PaymentLoad(network, Array.ConvertAll(numbers, Fill), together: 500).Run(connections: 2);
+
+        using var api = new NodeApi(new(network.Entries[0].Api(""), "/"), Deployment.Token, TimeProvider.System);
+        await Compare(Aged, WarmingTurns, Turns, [("Pay over HTTP", PayOnce), (Plain, plain!.Pay)]);
+
+        Transaction Fill(int number)
+        {
+            using var payee = number % apart == 0 ? KeyOf(number / apart) : null;
+            return network.Payers.Pay(payee?.Address);
+        }
+
+        async Task PayOnce(int number)
+        {
+            using var key = KeyOf((int)(Interlocked.Increment(ref next) * 7919L % Accounts));   // a prime scatters the accounts
+            using var wallet = new BloomWallet(api, key);
+            await Pay([wallet], number);
+        }
+
+        static PrivateKey KeyOf(int account) => PrivateKey.FromSeed(DoubleSha256.Of(BitConverter.GetBytes(account)).ToArray());
+    }
+
     private async Task Measure(string name)
     {
+        await network.DivideCoins(Payers.Count);
         var (keys, client) = (network.Payers.Keys, await network.Entries[0].Client());
         var apis = network.Entries.Select(entry => new NodeApi(new(entry.Api(""), "/"), Deployment.Token, TimeProvider.System)).ToList();
         var overHttp = keys.Select((key, at) => new BloomWallet(apis[at % apis.Count], key)).ToList();
@@ -80,10 +113,13 @@ internal sealed class OrdersBenchmark(Deployment network, PlainLedger? plain)
         foreach (var (name, all) in results)
         {
             var own = all[warming..];
-            var ratio = results.TryGetValue(Plain, out var floor) ? $"{Median(own.Zip(floor[warming..], (a, b) => a.Cost / b.Cost)):0.0}" : "-";
+            var ratio = results.TryGetValue(Plain, out var floor)
+                ? $"{Median(own.Zip(floor[warming..], (turn, bare) => turn.Cost / bare.Cost)):0.0}"
+                : "-";
             var parts = own[0].Parts.Keys.Select(part => $"{part} {Median(own.Select(turn => turn.Parts[part])):0.00}");
             Console.WriteLine(
-                $"| {title} | {name} | {Median(own.Select(turn => turn.Rate)):0} | {own.Min(turn => turn.Rate):0}, {own.Max(turn => turn.Rate):0} "
+                $"| {title} | {name} | {Median(own.Select(turn => turn.Rate)):0} "
+                + $"| {own.Min(turn => turn.Rate):0}, {own.Max(turn => turn.Rate):0} "
                 + $"| {all[0].Rate:0} | {Median(own.Select(turn => turn.Wait)):0} ms | {Median(own.Select(turn => turn.Cost)):0.00} "
                 + $"| {ratio} | {string.Join(", ", parts)} |");
         }
@@ -92,19 +128,20 @@ internal sealed class OrdersBenchmark(Deployment network, PlainLedger? plain)
     private async Task<Turn> RunTurn(Func<int, Task> work, bool isPlain)
     {
         var before = await ReadCpu();
-        var (waits, seconds) = await CompletedWork.Repeat(Enumerable.Range(0, Callers), _ => work(Interlocked.Increment(ref _orders)), TurnTime);
+        var (waits, seconds) =
+            await CompletedWork.Repeat(Enumerable.Range(0, Callers), _ => work(Interlocked.Increment(ref _orders)), TurnTime);
         var parts = (await ReadCpu()).Zip(before, (now, then) => (now.Name, Ms: (now.Cpu - then.Cpu).TotalMilliseconds / waits.Count))
             .Where(part => part.Name is "PostgreSQL" or "callers" || isPlain == (part.Name == Plain))
             .GroupBy(part => part.Name).ToDictionary(part => part.Key, part => part.Sum(one => one.Ms));
         return new(waits.Count / seconds, Median(waits.Select(wait => wait.TotalMilliseconds)), parts);
 
         async Task<(string Name, TimeSpan Cpu)[]> ReadCpu() =>
-            [.. await network.ReadCpu(), ("callers", Environment.CpuUsage.TotalTime), .. plain is null ? [] : new[] { (Plain, plain.Cpu) }];
+            [.. await network.ReadCpu(), ("callers", Environment.CpuUsage.TotalTime), (Plain, plain?.Cpu ?? TimeSpan.Zero)];
     }
 
     private async Task Pay(List<BloomWallet> wallets, int number, bool isRepeated = false)
     {
-        var payee = new Payee(network.Payers.Keys[(number + 1) % wallets.Count].Address, 1000);
+        var payee = new Payee(network.Payers.Keys[(number + 1) % Payers.Count].Address, 100);
         var payout = await wallets[number % wallets.Count].Pay($"{number}", new WalletOrder(payee));
         if (payout is not { IsFinal: true, Parts: [{ Receipt: not null }] } || payout.IsRepeated != isRepeated)
             throw new InvalidOperationException($"order {number} was not paid once, with a receipt");
@@ -114,7 +151,7 @@ internal sealed class OrdersBenchmark(Deployment network, PlainLedger? plain)
     {
         try
         {
-            await wallet.Pay($"{number}", new WalletOrder(new Payee(network.Payers.Keys[0].Address, Chain.Constants.MaxAmount)));
+            await wallet.Pay($"{number}", new WalletOrder(new Payee(network.Payers.Keys[0].Address, Constants.MaxAmount)));
         }
         catch (PaymentException refusal) when (refusal.Failure == PaymentFailure.Refused)
         {
@@ -124,7 +161,11 @@ internal sealed class OrdersBenchmark(Deployment network, PlainLedger? plain)
         throw new InvalidOperationException($"order {number} was paid without the money");
     }
 
-    private static double Median(IEnumerable<double> values) => values.Order().ToList() is var sorted ? sorted[sorted.Count / 2] : 0;
+    private static double Median(IEnumerable<double> values)
+    {
+        var sorted = values.Order().ToList();
+        return sorted[sorted.Count / 2];
+    }
 
     /// <param name="Rate">The calls a second.</param>
     /// <param name="Wait">The median time of a call, in milliseconds.</param>

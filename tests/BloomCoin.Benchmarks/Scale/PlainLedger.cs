@@ -59,7 +59,8 @@ internal sealed class PlainLedger(ChildProcess process, Uri url) : IDisposable
             if (!SignatureCheck.Verifies(new(bytes.AsSpan(0, Hash256.Length)), bytes.AsSpan(0, Signed), bytes.AsSpan(Signed)))
                 return Results.Unauthorized();
             await using var command = source.CreateCommand(Book);
-            foreach (var value in bytes[..Signed].Chunk(Hash256.Length)) command.Parameters.Add(new NpgsqlParameter<byte[]> { TypedValue = value });
+            foreach (var value in bytes[..Signed].Chunk(Hash256.Length))
+                command.Parameters.Add(new NpgsqlParameter<byte[]> { TypedValue = value });
             await command.ExecuteNonQueryAsync();
             return Results.Ok();
         }));
