@@ -28,17 +28,18 @@ public sealed class OrleansLogTests
         Assert.Equal(isLogged, lines.Says("not addressed"));
     }
 
-    [Fact]
-    public void A_call_that_keeps_timing_out_leaves_one_line_with_its_reason_while_a_bug_keeps_its_stack_trace()
+    [Theory, InlineData("BloomCoin.Grains.Sync.SyncGrain", false), InlineData("Orleans.Runtime.Messaging.Connection", true)]
+    public void Timeouts_and_lost_connections_leave_one_line_with_the_reason_while_a_bug_keeps_its_stack_trace(string category, bool isLost)
     {
         using var lines = new NodeLines();
         var services = new ServiceCollection().AddLogging(logging => logging.SetMinimumLevel(LogLevel.Information));
         lines.AddTo(services);
         OrleansLog.AddTo(services.AddSingleton<TimeProvider>(new FakeTimeProvider()));
         using var provider = services.BuildServiceProvider();
-        var log = provider.GetRequiredService<ILoggerFactory>().CreateLogger("BloomCoin.Grains.Sync.SyncGrain");
+        var log = provider.GetRequiredService<ILoggerFactory>().CreateLogger(category);
 
-        Exception[] failures = [new TimeoutException("too late"), new TimeoutException("too late"), new InvalidDataException("a bug")];
+        Exception usual = isLost ? new IOException("too late") : new TimeoutException("too late");
+        Exception[] failures = [usual, usual, new InvalidDataException("a bug")];
         foreach (var failure in failures) log.Log(LogLevel.Error, 2022, "The sync failed", failure, (text, _) => text);
 
         Assert.Equal(1, lines.Count("The sync failed (too late)"));

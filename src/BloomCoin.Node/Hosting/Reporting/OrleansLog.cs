@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net.Sockets;
 using BloomCoin.Abstractions;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Peering;
@@ -23,6 +24,8 @@ internal sealed partial class OrleansLog(LoggerFactory loggers, TimeProvider tim
 
     private const string Dials = "Orleans.Runtime.Messaging.ConnectionManager", Handshakes = "Orleans.Connections.Security.";
 
+    private const string Connections = "Orleans.Runtime.Messaging.Connection";
+
     private const int NotAddressed = 100071, LongTurn = 101215, LateAnswer = 100157, Expired = 101038;
 
     /// <summary>The name of an event that has no fixed number.</summary>
@@ -40,6 +43,8 @@ internal sealed partial class OrleansLog(LoggerFactory loggers, TimeProvider tim
             ? new Filtered(loggers.CreateLogger(categoryName), this, hasOneLine: null)
         : categoryName is Dials || categoryName.StartsWith(Handshakes, StringComparison.Ordinal)
             ? new Filtered(loggers.CreateLogger(categoryName), this, hasOneLine: _ => true)
+        : categoryName is Connections
+            ? new Filtered(loggers.CreateLogger(categoryName), this, hasOneLine: failure => failure is IOException or SocketException)
         : categoryName is RequestTimeouts || categoryName.Split('.') is ["BloomCoin", "Grains" or "Gateway", ..]
             ? new Filtered(loggers.CreateLogger(categoryName), this, hasOneLine: IsDelay)
         : loggers.CreateLogger(categoryName);
