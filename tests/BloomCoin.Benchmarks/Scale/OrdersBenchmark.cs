@@ -82,7 +82,8 @@ internal sealed class OrdersBenchmark(Deployment network, PlainLedger? plain)
         var overOrleans = keys.Select(key => client.OpenWallet(key)).ToList();
         var paid = new List<int>();
         (string, Func<int, Task>)[] floor = plain is null ? [] : [(Plain, plain.Pay)];
-        await Compare(name, WarmingTurns, Turns, [("Pay over HTTP", PayOverHttp), ("Pay over Orleans", n => Pay(overOrleans, n)), .. floor]);
+        await Compare(name, WarmingTurns, Turns,
+            [("Pay over HTTP", PayOverHttp), ("Pay over Orleans", n => Pay(overOrleans, n)), .. floor]);
         if (name == "cluster")
         {
             await Compare(name, warming: 1, turns: 1,
