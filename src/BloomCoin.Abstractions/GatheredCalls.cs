@@ -29,7 +29,7 @@ internal sealed record PayerQuestion(
     [property: Id(0)] Hash256 Payer, [property: Id(1)] OutPoint[] Outputs, [property: Id(2)] UInt128[] Names)
 {
     /// <summary>The most outputs of a payer on the chain, and the most pending ones. A payer with more is looked up alone.</summary>
-    public const int MaxCoins = 64;
+    public const int MaxCoins = 256;
 }
 
 /// <summary>The mempool's answer to a <see cref="PayerQuestion"/>. Both parts are true at <see cref="PendingFunds.Tip"/>.</summary>
