@@ -64,6 +64,7 @@ public sealed class OutageTests(PostgreSqlServer server)
         using var store = NodeStore.PostgreSql(address.ToString());
         await using var node = await HostedNode.Start(new NodeSettings(store));
         using var api = new ApiClient(new Uri($"http://{node.Ports.HttpEndpoint}"));
+        await api.Get("status", ApiJson.Default.StatusFacts);   // a mempool that is still loading has nothing in memory
 
         await database.Pause();
         await BecomesReady(node, HttpStatusCode.ServiceUnavailable);
