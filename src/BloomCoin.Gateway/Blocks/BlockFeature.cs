@@ -143,8 +143,12 @@ internal sealed record FirstAnnouncement(PeerBlocks Peer, NewestHeaders Newest) 
 
     public async Task Send()
     {
-        if (await HeadersAnswer.Read(Peer.Session, Newest, Peer.Session.Context.Tip.Height, 1) is not { Count: 1 } tip) return;
-        Peer.Known.Add(BlockHeader.HashOf(tip[0]));
-        Peer.SendHeaders(tip);
+        // A new block can overtake the header. The peer takes what arrives last for our tip, and would not ask for that block again.
+        for (Hash256? sent = null; Peer.Session.Context.Tip.Current is var tip && tip.Hash != sent; sent = tip.Hash)
+        {
+            if (await HeadersAnswer.Read(Peer.Session, Newest, tip.Height, 1) is not { Count: 1 } header) return;
+            Peer.Known.Add(BlockHeader.HashOf(header[0]));
+            Peer.SendHeaders(header);
+        }
     }
 }

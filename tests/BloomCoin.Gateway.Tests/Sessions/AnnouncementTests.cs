@@ -1,7 +1,10 @@
+using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Scripted;
+using BloomCoin.Keys;
 using BloomCoin.Peering.Protocol;
+using BloomCoin.Testing.Peers;
 
 namespace BloomCoin.Gateway.Tests.Sessions;
 
@@ -30,6 +33,31 @@ public sealed class AnnouncementTests
         await third.Send(Wire.Version());
         Assert.True(VersionMessage.TryRead(await third.Expect(MessageType.Version), out var version, out _));
         Assert.Equal(11u, version.StartHeight);
+    }
+
+    [Fact]   // spec/networks 2.6: a peer takes the last announcement for our tip
+    public async Task A_first_announcement_that_a_new_block_has_overtaken_is_followed_by_the_new_tip()
+    {
+        using var sealer = PrivateKey.Generate();
+        var network = ChainParameters.Sealed(new("overtaken", GenesisTime: 1_735_689_600, BlockTime: 5, [sealer.Address], [], Seeds: []));
+        await using var gateway = await GatewayCluster.Start(network, new GatewayOptions { Listen = "127.0.0.1:0" }, new GossipOptions());
+        var read = new TaskCompletionSource();
+        gateway.Calls.Hold<IChainSegmentGrain>(until: read.Task);
+        using var peer = await ScriptedPeer.Establish(gateway.EndPoint);
+        await Eventually.True("the gateway reads the header of its tip", () => gateway.Calls.Of<IChainSegmentGrain>() > 0);
+
+        var genesis = network.Genesis.Header;
+        var end = new SealedBlocks.ChainEnd(network.GenesisHash, 0, genesis.Timestamp, genesis.Difficulty);
+        var block = SealedBlocks.Next(network, end, sealer, end.Timestamp + 5);
+        var batch = new BlockBatchBuilder();
+        batch.Add(block.Bytes.Span);
+        Assert.Null((await gateway.Chain.Append(batch.Build())).Refusal);
+        await peer.Expect(MessageType.Block);
+        read.SetResult();
+
+        await peer.Expect(MessageType.Headers);
+        var announcement = Wire.Headers(1, block.Bytes[..BlockHeader.Length].ToArray())[FrameHeader.Size..];
+        Assert.Equal(announcement, await peer.Expect(MessageType.Headers));
     }
 
     [Fact]   // spec/wire-protocol 5: the announced blocks are requested from the peer that is ahead
