@@ -14,6 +14,8 @@ internal enum ReadKind
     Table,
     Replay,
     Orleans,
+    Funds,
+    FundsOfManyOutputs,
 }
 
 /// <summary>A patient client waits for the time in Retry-After. The others repeat a refused read at once.</summary>
@@ -85,6 +87,8 @@ internal sealed class ReadLoad(NodeUnderTest node, ReadChain chain, ReadKind kin
         ReadKind.Export => "blocks/raw",
         ReadKind.Statement => $"addresses/{chain.Shop}/statement.csv",
         ReadKind.Table => "payments.csv",
+        ReadKind.Funds => $"addresses/{chain.Account}/available",
+        ReadKind.FundsOfManyOutputs => $"addresses/{chain.Shop}/available",
         _ => $"addresses/{chain.Shop}/payments?after=0",
     };
 

@@ -51,7 +51,8 @@ internal sealed class ReadersBenchmark(string name, Deployment network, NodeUnde
             if (block.Transactions > payments.Length) full.Add(block.Height);
         }
 
-        return new ReadChain(full.Count > 0 ? full : [await network.ReadFinalHeight(network.Entries[0])], shop.Address);
+        if (full.Count == 0) full.Add(await network.ReadFinalHeight(network.Entries[0]));
+        return new ReadChain(full, shop.Address, network.Payers.Keys[0].Address);
     }
 
     private async Task MeasureLoads()
@@ -91,7 +92,8 @@ internal sealed class ReadersBenchmark(string name, Deployment network, NodeUnde
     private async Task<(ReadLoad, Till, double)> Load(NodeUnderTest read, ReadKind kind, int clients, ReadManner manner)
     {
         using CancellationTokenSource endReading = new(), endPaying = new();
-        var (load, till, megabytes) = (new ReadLoad(read, chain, kind, manner), new Till(network, chain), 0.0);
+        var till = new Till(network, chain) { LooksUpFunds = kind is ReadKind.Funds or ReadKind.FundsOfManyOutputs };
+        var (load, megabytes) = (new ReadLoad(read, chain, kind, manner), 0.0);
         var reading = load.Run(clients, endReading.Token);
         await Task.Delay(Settling, TimeProvider.System);
         load.Restart();
@@ -133,4 +135,5 @@ internal sealed class ReadersBenchmark(string name, Deployment network, NodeUnde
 /// <summary>What the readers ask for.</summary>
 /// <param name="Heights">The heights of full blocks.</param>
 /// <param name="Shop">An address with a long history.</param>
-internal sealed record ReadChain(IReadOnlyList<int> Heights, Hash256 Shop);
+/// <param name="Account">An address with few outputs.</param>
+internal sealed record ReadChain(IReadOnlyList<int> Heights, Hash256 Shop, Hash256 Account);

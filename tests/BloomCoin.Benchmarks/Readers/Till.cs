@@ -16,6 +16,9 @@ internal sealed class Till(Deployment network, ReadChain chain)
     /// <summary>When each payment was submitted that the stream has not yet reported.</summary>
     private readonly ConcurrentDictionary<string, long> _unreported = new(StringComparer.Ordinal);
 
+    /// <summary>Whether each payment begins with a look-up of funds, as an order does.</summary>
+    public bool LooksUpFunds { get; init; }
+
     /// <summary>The times from a payment's request until the till knows that it is final.</summary>
     public Latencies Payments { get; } = new(Capacity);
 
@@ -70,6 +73,7 @@ internal sealed class Till(Deployment network, ReadChain chain)
         _unreported[payment.Id.ToString()] = Stopwatch.GetTimestamp();
         await Time(Payments, async () =>
         {
+            if (LooksUpFunds) await Get($"addresses/{chain.Account}/available");
             await Transient.Read("the till's payment", async () =>
             {
                 using var body = new ByteArrayContent(PaymentLoad.BodyOf([payment]));
