@@ -57,12 +57,24 @@ internal sealed class TrialNetwork : IAsyncDisposable
     /// <remarks>An emulated node can answer too late. Like a user, this then repeats the order, whose id lets it be paid once.</remarks>
     public async Task<string> Pay(Platform platform, string address)
     {
-        var (payee, order, lines) = ($"{NetworkDefinition.Devnet.Sealers[0]}", $"order-{++_orders}", "");
+        const int MostAttempts = 5;
+        var (payee, order) = ($"{NetworkDefinition.Devnet.Sealers[0]}", $"order-{++_orders}");
         string[] pay = ["--node", address, "pay", "shop/treasury.key", payee, "1.5", "--id", order, "--wait"];
-        await Eventually.Passes(async () =>
-            lines = await platform.Run(Folder, Platform.Bloom, pay, code: 0, (NodeApi.TokenVariable, Token)));
-        Assert.Matches("final +yes", lines);
-        return lines.Split("txid ")[1].TrimStart()[..(2 * Hash256.Length)];
+
+        // One emulated attempt can take longer than Eventually waits for all.
+        for (var attempt = 1; ; attempt++)
+        {
+            await using var process = platform.Start(Folder, Platform.Bloom, pay, (NodeApi.TokenVariable, Token));
+            if (await process.Exit(Platform.Limit) != 0)
+            {
+                Assert.True(attempt < MostAttempts, process.Everything);
+                continue;
+            }
+
+            var lines = (await process.ExitAndLines()).Lines;
+            Assert.Matches("final +yes", lines);
+            return lines.Split("txid ")[1].TrimStart()[..(2 * Hash256.Length)];
+        }
     }
 
     /// <summary>Returns the peers of a node.</summary>
