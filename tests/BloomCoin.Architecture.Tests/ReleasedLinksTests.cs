@@ -11,6 +11,7 @@ public sealed class ReleasedLinksTests
         "deploy/azure/README.md", "deploy/kubernetes/README.md", "docs/bloom.md", "docs/conditions.md", "docs/configuration.md",
         "docs/getting-started.md", "docs/install.md", "docs/operations.md", "docs/own-network.md", "docs/platforms.md", "docs/recovery.md",
         "docs/security.md", "docs/upgrading.md", "docs/contributing.md", "docs/limits.md", "docs/postgresql.md",
+        "docs/changelog.md",
     ];
 
     /// <summary>The sections that released alerts, messages and scripts name.</summary>
@@ -26,7 +27,7 @@ public sealed class ReleasedLinksTests
         { "docs/recovery.md", "an-empty-store" },
     };
 
-    /// <summary>The anchors of the runbooks in deploy/prometheus/alerts.yml and in the alerts on Azure, from 0.2.0 to 0.16.0.</summary>
+    /// <summary>The anchors of the runbooks in deploy/prometheus/alerts.yml and in the alerts on Azure, from 0.2.0 to 0.17.0.</summary>
     private static readonly string[] Alerts =
     [
         "bloomcallsslow", "bloomdeepreorganisation", "bloomfilesnearlimit", "bloominternalerrors", "bloommanybans", "bloommanyviolations",
