@@ -237,7 +237,7 @@ public sealed class NodeApi : IDisposable
     /// The node refuses the caller, is on another network, or is current and lacks the block of the position (409).
     /// </exception>
     public IAsyncEnumerable<PaymentRow> FollowAllPayments(TablePosition? after = null, CancellationToken cancellation = default) =>
-        new TableFollower(Reader).Read(after ?? TablePosition.Start, cancellation);
+        new HttpTableFeed(Reader).Read(after ?? TablePosition.Start, cancellation);
 
     public async Task Delete(string path, CancellationToken cancellation)
     {

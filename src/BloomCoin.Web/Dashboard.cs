@@ -1,4 +1,3 @@
-using BloomCoin.Web.Api;
 using Orleans.Dashboard;
 
 namespace BloomCoin.Web;

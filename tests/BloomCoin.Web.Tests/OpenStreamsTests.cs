@@ -1,5 +1,5 @@
 using System.Net;
-using BloomCoin.Web.Api;
+using BloomCoin.Web.Limits;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.DependencyInjection;

@@ -6,7 +6,7 @@ using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Testing;
 using BloomCoin.Web.Api;
-using BloomCoin.Web.Reading;
+using BloomCoin.Web.Limits;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
 

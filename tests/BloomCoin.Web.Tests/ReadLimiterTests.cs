@@ -1,4 +1,4 @@
-using BloomCoin.Web.Reading;
+using BloomCoin.Web.Limits;
 using Microsoft.Extensions.Time.Testing;
 
 namespace BloomCoin.Web.Tests;

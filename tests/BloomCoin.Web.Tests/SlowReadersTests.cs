@@ -4,7 +4,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Testing;
-using BloomCoin.Web.Reading;
+using BloomCoin.Web.Limits;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace BloomCoin.Web.Tests;

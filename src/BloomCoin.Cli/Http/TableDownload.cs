@@ -27,7 +27,7 @@ internal sealed class TableDownload(NodeReader node, TableQuery query)
                 {
                     if (!await rows.MoveNextAsync()) yield break;
                 }
-                catch (NodeException cut) when (first.Last is { Block: not null } && TableFollower.IsOutage(cut)
+                catch (NodeException cut) when (first.Last is { Block: not null } && HttpTableFeed.IsOutage(cut)
                     && node.Time.GetElapsedTime(worked) < LongestOutage)
                 {
                     if (cut.Message != told) node.OnNote?.Invoke($"{cut.Message}; continuing the table");

@@ -40,7 +40,7 @@ public static class PaymentFollowing
     /// </exception>
     public static IAsyncEnumerable<PaymentRow> FollowAllPayments(
         this IBloomClient node, TablePosition? after = null, CancellationToken cancellation = default) =>
-        TableFollowing.Read(node, after ?? TablePosition.Start, cancellation);
+        OrleansTableFeed.Read(node, after ?? TablePosition.Start, cancellation);
 
     internal static IAsyncEnumerable<PaymentNews> FollowThroughOutages(
         this IBloomClient node, Hash256 address, PaymentPosition? after, CancellationToken cancellation) =>

@@ -8,12 +8,6 @@ namespace BloomCoin.Client.Reading;
 /// <summary>Checks the position at which a part of the table of all payments begins, and finds the row that ends the part.</summary>
 internal static class TableEnds
 {
-    /// <inheritdoc cref="TableFollower.PageBlocks"/>
-    public const int PageBlocks = TableFollower.PageBlocks;
-
-    /// <inheritdoc cref="TableFollower.MaxWait"/>
-    public const int MaxWait = TableFollower.MaxWait;
-
     /// <summary>How often a current node is asked again for a block, in 3 s. Another node may have had it a moment earlier.</summary>
     private const int Repeats = 6;
 
@@ -56,13 +50,14 @@ internal static class TableEnds
     {
         if (last < 0) return await chain.FindEnd(last, cancellation);
         var start = Math.Max(0, after.Height);
-        var blocks = await chain.ListBlocks(start, (int)Math.Min(last, (long)after.Height + PageBlocks) - start + 1, cancellation);
+        var count = (int)Math.Min(last, (long)after.Height + TablePage.MaxBlocks) - start + 1;
+        var blocks = await chain.ListBlocks(start, count, cancellation);
         if (blocks is not [var end, ..] || !IsFinalAt(after, end)) return null;
         var bytes = 0;
         foreach (var block in blocks.Skip(1).TakeWhile(BlockReading.IsFinal))
         {
             (end, bytes) = (block, bytes + block.Length);
-            if (bytes >= TableFollower.PageBytes) break;
+            if (bytes >= TablePage.Bytes) break;
         }
 
         return EndOf(end);

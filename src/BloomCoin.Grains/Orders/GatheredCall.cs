@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using BloomCoin.Peering;
 
 namespace BloomCoin.Grains.Orders;
 

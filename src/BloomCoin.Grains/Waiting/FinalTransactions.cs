@@ -3,7 +3,6 @@ using BloomCoin.Chain;
 using BloomCoin.Grains.Hosting;
 using BloomCoin.Grains.Workers;
 using BloomCoin.Ledger.Storage;
-using BloomCoin.Peering;
 using Microsoft.Extensions.Hosting;
 
 namespace BloomCoin.Grains.Waiting;

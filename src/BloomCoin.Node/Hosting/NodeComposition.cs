@@ -15,7 +15,7 @@ using BloomCoin.Peering;
 using BloomCoin.Web;
 using BloomCoin.Web.Access;
 using BloomCoin.Web.Api;
-using BloomCoin.Web.Reading;
+using BloomCoin.Web.Limits;
 using Microsoft.AspNetCore.Diagnostics.HealthChecks;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 

@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using BloomCoin.Web.Api;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace BloomCoin.Web.Access;

@@ -13,6 +13,7 @@ using BloomCoin.Client;
 using BloomCoin.Client.Reading;
 using BloomCoin.Keys;
 using BloomCoin.Wallet;
+using BloomCoin.Wallet.Reading;
 using Microsoft.AspNetCore.Mvc;
 
 namespace BloomCoin.Web.Api;
@@ -47,7 +48,7 @@ internal static class PaymentTable
         [Description(StatementPeriod.ToText)] string? to,
         [Description("Write decimal commas, and semicolons between the cells, as spreadsheets in many countries expect.")] bool? comma,
         [Description("End the table after 500 blocks, or with the block at which its blocks reach 1 MiB.")] bool? page,
-        [Description("The most seconds to wait for a final block after `after`."), Range(0, TableEnds.MaxWait)] int? wait,
+        [Description("The most seconds to wait for a final block after `after`."), Range(0, TablePage.MaxWait)] int? wait,
         CancellationToken cancellation)
     {
         if (!TablePosition.TryParse(after ?? "-1", out var start)) return Problem.Malformed($"after={after} is not {TablePosition.Form}");

@@ -1,7 +1,7 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Client;
 using BloomCoin.Client.Facts;
-using BloomCoin.Web.Reading;
+using BloomCoin.Web.Live;
 
 namespace BloomCoin.Web.Facts;
 

@@ -4,7 +4,6 @@ using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Client.Facts;
 using BloomCoin.Web.Api;
-using BloomCoin.Web.Reading;
 using Microsoft.AspNetCore.Http.Json;
 using Microsoft.Extensions.Options;
 

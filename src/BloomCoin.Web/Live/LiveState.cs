@@ -4,7 +4,6 @@ using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Web.Api;
 using BloomCoin.Web.Facts;
-using BloomCoin.Web.Reading;
 
 namespace BloomCoin.Web.Live;
 

@@ -1,4 +1,4 @@
-using BloomCoin.Web.Reading;
+using BloomCoin.Web.Live;
 
 namespace BloomCoin.Cli.Tests.Watch;
 

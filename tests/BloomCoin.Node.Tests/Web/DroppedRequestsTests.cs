@@ -8,7 +8,7 @@ using BloomCoin.Keys;
 using BloomCoin.Node.Configuration;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Wallet;
-using BloomCoin.Web.Reading;
+using BloomCoin.Web.Limits;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Data.Sqlite;

@@ -5,7 +5,7 @@ using BloomCoin.Client;
 using BloomCoin.Keys;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Wallet;
-using BloomCoin.Web.Reading;
+using BloomCoin.Web.Limits;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace BloomCoin.Node.Tests.Web;

@@ -8,7 +8,7 @@ using BloomCoin.Chain;
 using BloomCoin.Keys;
 using BloomCoin.Node.Tests.Finality;
 using BloomCoin.Node.Tests.Processes;
-using BloomCoin.Web.Reading;
+using BloomCoin.Web.Limits;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace BloomCoin.Node.Tests.Web;

@@ -3,7 +3,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Grains;
 using BloomCoin.Node.Hosting;
 using BloomCoin.Node.Tests.Processes;
-using BloomCoin.Web.Api;
+using BloomCoin.Web.Limits;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Concurrency;

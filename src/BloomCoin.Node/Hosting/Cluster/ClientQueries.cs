@@ -3,7 +3,7 @@ using System.Reflection;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Grains.Access;
-using BloomCoin.Web.Reading;
+using BloomCoin.Web.Limits;
 using Orleans.Concurrency;
 using Orleans.Serialization.Invocation;
 

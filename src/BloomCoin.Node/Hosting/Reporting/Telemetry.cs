@@ -4,7 +4,7 @@ using BloomCoin.Chain;
 using BloomCoin.Grains;
 using BloomCoin.Node.Configuration;
 using BloomCoin.Peering;
-using BloomCoin.Web.Api;
+using BloomCoin.Web.Limits;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging.Console;
 using OpenTelemetry;

@@ -1,4 +1,4 @@
-namespace BloomCoin.Peering;
+namespace BloomCoin.Grains;
 
 /// <summary>Has one call under way, and makes the next one for all questions that come meanwhile. Thread-safe.</summary>
 /// <remarks>
@@ -8,7 +8,7 @@ namespace BloomCoin.Peering;
 /// <param name="time">The clock.</param>
 /// <param name="most">The most questions of one call.</param>
 /// <param name="ask">Makes the call, and returns an answer for each question.</param>
-public sealed class Batcher<TQuestion, TAnswer>(TimeProvider time, int most, Func<IReadOnlyList<TQuestion>, Task<TAnswer[]>> ask)
+internal sealed class Batcher<TQuestion, TAnswer>(TimeProvider time, int most, Func<IReadOnlyList<TQuestion>, Task<TAnswer[]>> ask)
 {
     /// <summary>How long a call holds up the next one. It may have reached a silo or a connection that hangs.</summary>
     private readonly TimeSpan _longestHold = TimeSpan.FromSeconds(1);

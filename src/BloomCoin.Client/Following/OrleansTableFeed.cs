@@ -6,7 +6,7 @@ using BloomCoin.Wallet;
 namespace BloomCoin.Client;
 
 /// <summary>Follows the table of all payments through the grains of a node, page by page. It hands on only whole pages.</summary>
-internal static class TableFollowing
+internal static class OrleansTableFeed
 {
     public static IAsyncEnumerable<PaymentRow> Read(IBloomClient node, TablePosition after, CancellationToken cancellation) =>
         EventsClient.OutagesOf(node.Events)

@@ -1,4 +1,4 @@
-namespace BloomCoin.Web.Reading;
+namespace BloomCoin.Web.Limits;
 
 /// <summary>The line in which the look-ups of funds wait, over HTTP and Orleans. Thread-safe.</summary>
 /// <remarks>

@@ -1,9 +1,10 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Client;
+using BloomCoin.Web.Api;
 using Microsoft.Extensions.Hosting;
 
-namespace BloomCoin.Web.Api;
+namespace BloomCoin.Web.Limits;
 
 /// <summary>The requests that wait until a transaction is final, and their receipts. A wait costs only its connection.</summary>
 internal sealed class FinalityWaits(IFinalTransactions finals, IBloomClient node, ReadGate reads, IHostApplicationLifetime lifetime)

@@ -2,7 +2,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Client;
 
-namespace BloomCoin.Web.Reading;
+namespace BloomCoin.Web.Live;
 
 /// <summary>Reads a node's state repeatedly, and queries what seldom changes less often. Not thread-safe.</summary>
 internal sealed class NodePoll(IBloomClient node)

@@ -1,4 +1,6 @@
-namespace BloomCoin.Web.Api;
+using BloomCoin.Web.Api;
+
+namespace BloomCoin.Web.Limits;
 
 /// <summary>
 /// Limits the long requests that are open at the same time, in total and for each address, so that one client cannot exclude all others.

@@ -1,7 +1,7 @@
 using System.Threading.RateLimiting;
-using BloomCoin.Web.Reading;
+using BloomCoin.Web.Api;
 
-namespace BloomCoin.Web.Api;
+namespace BloomCoin.Web.Limits;
 
 /// <summary>Limits the submissions of payments that are in progress. Further ones wait briefly, and are then refused.</summary>
 /// <remarks>

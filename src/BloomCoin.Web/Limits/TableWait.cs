@@ -2,9 +2,11 @@ using System.Globalization;
 using BloomCoin.Client;
 using BloomCoin.Client.Reading;
 using BloomCoin.Wallet;
+using BloomCoin.Wallet.Reading;
+using BloomCoin.Web.Api;
 using Microsoft.Extensions.Hosting;
 
-namespace BloomCoin.Web.Api;
+namespace BloomCoin.Web.Limits;
 
 /// <summary>
 /// Does all the waiting of a request for the <see cref="PaymentTable"/>, before the request takes a place among the long reads: for the
@@ -27,7 +29,7 @@ internal sealed class TableWait(IBloomClient node, OpenStreams streams, IHostApp
     }
 
     private static int SecondsOf(HttpRequest request) =>
-        int.TryParse(request.Query["wait"], CultureInfo.InvariantCulture, out var seconds) && seconds <= TableEnds.MaxWait ? seconds : 0;
+        int.TryParse(request.Query["wait"], CultureInfo.InvariantCulture, out var seconds) && seconds <= TablePage.MaxWait ? seconds : 0;
 
     /// <exception cref="OperationCanceledException">The node stops, and <see cref="StoppingNode"/> answers.</exception>
     private async Task<IResult?> Wait(HttpContext context, TablePosition after, int seconds)

@@ -1,7 +1,7 @@
 using System.Threading.Channels;
 using Microsoft.Extensions.Time.Testing;
 
-namespace BloomCoin.Peering.Tests;
+namespace BloomCoin.Grains.Tests;
 
 public sealed class BatcherTests
 {

@@ -1,9 +1,8 @@
 using System.IO.Pipelines;
-using BloomCoin.Web.Reading;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Http.Timeouts;
 
-namespace BloomCoin.Web.Api;
+namespace BloomCoin.Web.Limits;
 
 /// <summary>
 /// Collects the answer of a long read, and sends it without the read's permit, so that a slow client holds only these bytes. An export

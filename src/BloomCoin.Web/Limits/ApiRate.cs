@@ -1,8 +1,7 @@
 using System.Threading.RateLimiting;
-using BloomCoin.Web.Reading;
 using Microsoft.Net.Http.Headers;
 
-namespace BloomCoin.Web.Api;
+namespace BloomCoin.Web.Limits;
 
 /// <summary>
 /// Limits the API requests of each address, because each request causes grain calls and reads of the store. An IPv6 /64 counts as one address. Callers with

@@ -1,8 +1,8 @@
 using BloomCoin.Client;
-using BloomCoin.Web.Reading;
+using BloomCoin.Web.Api;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace BloomCoin.Web.Api;
+namespace BloomCoin.Web.Limits;
 
 /// <summary>
 /// Runs each request that reads as a long read of the <see cref="ReadLimiter"/>, unless its route is declared short. A look-up of funds

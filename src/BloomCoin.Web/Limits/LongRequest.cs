@@ -1,7 +1,6 @@
-using BloomCoin.Web.Reading;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace BloomCoin.Web.Api;
+namespace BloomCoin.Web.Limits;
 
 /// <summary>Makes the rest of a request a long read with a <see cref="BufferedAnswer"/>. Does nothing until it has begun.</summary>
 internal sealed class LongRequest(HttpContext context, ReadLimiter limiter, object caller, bool isForPayment) : IAsyncDisposable

@@ -1,7 +1,7 @@
 using System.Threading.RateLimiting;
 using BloomCoin.Client;
 
-namespace BloomCoin.Web.Reading;
+namespace BloomCoin.Web.Limits;
 
 /// <summary>A read that a <see cref="ReadLimiter"/> has admitted. Its owner calls one method at a time.</summary>
 public sealed class LongRead : IReplay

@@ -1,6 +1,6 @@
 using System.Threading.RateLimiting;
 
-namespace BloomCoin.Web.Reading;
+namespace BloomCoin.Web.Limits;
 
 /// <summary>Bounds the long reads of a process, whether they are requests, exports, replays of streams or queries. Thread-safe.</summary>
 /// <remarks>

@@ -5,17 +5,11 @@ using BloomCoin.Chain;
 namespace BloomCoin.Wallet.Reading;
 
 /// <summary>Follows the table of all payments over HTTP, page by page. It hands a page on only when the page is whole.</summary>
-internal sealed class TableFollower(NodeReader node)
+internal sealed class HttpTableFeed(NodeReader node)
 {
-    /// <summary>The most blocks of a page, and the size of its blocks at which it ends.</summary>
-    public const int PageBlocks = 500, PageBytes = 1 << 20;
-
-    /// <summary>The longest wait for a block that a node allows, in seconds.</summary>
-    public const int MaxWait = 8;
-
     /// <summary>The most rows of a page. Each row needs at least the 40 bytes of an output.</summary>
     // Memory: 200 MB, for a page that ends with the largest block. Tests: PaymentTableTests.
-    private const int MaxRows = (PageBytes + Constants.MaxBlockLength) / 40;
+    private const int MaxRows = (TablePage.Bytes + Constants.MaxBlockLength) / 40;
 
     /// <summary>The least time between two requests that bring nothing.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
@@ -60,11 +54,11 @@ internal sealed class TableFollower(NodeReader node)
     private async Task<List<PaymentRow>> ReadPage(TablePosition after, CancellationToken cancellation)
     {
         // A bare height gets its hash at once.
-        var query = new TableQuery(after) { IsPage = true, Wait = after.Block is null ? null : MaxWait };
+        var query = new TableQuery(after) { IsPage = true, Wait = after.Block is null ? null : TablePage.MaxWait };
         var rows = new List<PaymentRow>();
         await foreach (var (row, _) in new PaymentTableReader(node with { Repeats = false }, query) { NeedsLast = true }.Read(cancellation))
         {
-            if (rows.Count == MaxRows || row.Height - after.Height > PageBlocks)
+            if (rows.Count == MaxRows || row.Height - after.Height > TablePage.MaxBlocks)
                 throw new NodeException($"{node.Node} answers with more than a page: a proxy or cache ignores the query");
             if (row.Kind != PaymentRow.Milestone) rows.Add(row);
         }

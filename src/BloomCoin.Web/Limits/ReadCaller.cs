@@ -1,6 +1,6 @@
 using System.Threading.RateLimiting;
 
-namespace BloomCoin.Web.Reading;
+namespace BloomCoin.Web.Limits;
 
 /// <summary>What a <see cref="ReadLimiter"/> counts for one caller, under its lock.</summary>
 /// <param name="Key">The caller.</param>
