@@ -62,7 +62,7 @@ check_namespace() {
 
 # A new database gets a new network: the sealer of an old one would wait for its lost chain.
 create_network() {
-    bloom network new "$work/trial" --sealers 1 --coins 1000000 --min-block-time 200ms >/dev/null
+    bloom network new "$work/trial" --sealers 1 --coins 1000000 >/dev/null
     "$root/deploy/kubernetes/make-passwords" "$work/trial"
     [ ! -d "$folder/network" ] || mv "$folder/network" "$(mktemp -d "$folder/former.XXXXXX")"
     mv "$work/trial" "$folder/network"

@@ -55,12 +55,33 @@ public sealed class FastNetworkTests : IDisposable
         Assert.Equal((halves, null), (_app.Fact("reward_halves") is not null, _app.Fact("reward_ends")));
     }
 
-    [Fact]
-    public async Task Without_the_option_the_command_only_mentions_it()
+    [Theory]
+    [InlineData("--coins 5", 200u, "has fast blocks, which cannot be changed later. To do without them")]
+    [InlineData("--reward 0", 200u, "has fast blocks"), InlineData("--coins 5 --idle-time none --private", 200u, "has fast blocks")]
+    [InlineData("--coins 5 --block-time 5s --min-block-time 1s", 1000u, "has fast blocks")]
+    [InlineData("--min-block-time 200ms", 200u, "has fast blocks, which cannot be changed later. Its reward soon halves")]
+    [InlineData("--coins 5 --min-block-time none", null, "has no fast blocks. ")]
+    [InlineData("--coins 5 --block-time 5s", null, "has no fast blocks, because you have named --block-time")]
+    [InlineData("--coins 5 --reward 1", null, "has no fast blocks, because its blocks pay a reward")]
+    [InlineData("--symbol SHOP", null, "has no fast blocks, because its blocks pay a reward")]
+    public async Task A_network_without_a_reward_has_fast_blocks_unless_its_creator_names_a_pace(string options, uint? time, string says)
     {
-        Assert.Equal(0, await _app.Run("network", "new", Folder, "--sealers", "3"));
-        Assert.Null(Created.MinBlockTimeMs);
-        Assert.Contains("--min-block-time 200ms", _app.Output);
+        Assert.Equal(0, await _app.Run(["network", "new", Folder, "--sealers", "3", .. options.Split(' ')]));
+        Assert.Equal((5u, time), (Created.BlockTime, Created.MinBlockTimeMs));
+        Assert.Contains($"The network {says}", _app.Output);
+        Assert.Null(_app.Fact("reward_paid"));
+    }
+
+    [Theory, InlineData("200ms", "1", true), InlineData("200ms", "0", false), InlineData("none", "1", false)]
+    public async Task A_change_says_how_often_fast_blocks_pay_its_reward(string time, string reward, bool says)
+    {
+        Assert.Equal(0, await _app.Run("network", "new", Folder, "--sealers", "3", "--reward", "2", "--min-block-time", time));
+        using var app = new TestApp(new FakeNode([.. TestBlocks.Chain(10).Select(block => block.Bytes.ToArray())]))
+        {
+            Network = ChainParameters.Sealed(Created),
+        };
+        Assert.Equal(0, await app.Run("network", "change", Path.Combine(Folder, "network.json"), "--reward", reward));
+        Assert.Equal(says ? "every 200 ms while payments wait, or 432000 times a day" : null, app.Fact("reward_paid")?.Split(':')[0]);
     }
 
     [Theory, InlineData("99ms"), InlineData("2s"), InlineData("200"), InlineData("0.2s"), InlineData("ms")]

@@ -40,8 +40,7 @@ internal sealed class Organisation : IAsyncDisposable
     /// <summary>Creates a network with one sealer, as step 6 of the guide for Azure says, but with blocks at the usual pace.</summary>
     public NetworkDefinition CreateNetwork()
     {
-        GuidePage.Azure.Bloom(
-            "network new", _copy.Root, ("\"$(out peerAddress):8333\"", PeerAddress), ("--coins 1000000 --min-block-time 200ms", ""));
+        GuidePage.Azure.Bloom("network new", _copy.Root, ("\"$(out peerAddress):8333\"", PeerAddress), ("--coins 1000000", ""));
         File.Move(_copy.Path($"{Folder}/network/sealer-1.key"), _copy.Path(Key));
         return NetworkDefinition.Parse(File.ReadAllBytes(_copy.Path(Definition)));
     }

@@ -46,7 +46,7 @@ public sealed class TrialTests : IDisposable
         Assert.Contains("http://127.0.0.1:8080/dashboard", lines);
         Assert.Contains($"kind create cluster --name bloomcoin {kubeconfig}", Calls);
         Assert.All(ClusterCalls, call => Assert.StartsWith($"kubectl --context kind-bloomcoin {kubeconfig} ", call));
-        Assert.Matches("network new .* --coins 1000000 --min-block-time 200ms", Read("calls"));
+        Assert.Matches("network new .* --coins 1000000", Read("calls"));
         Assert.Matches("(?m)^dev bloom pay .* 1$", Read("calls"));
         Assert.Single(Calls, IsBegin);
         Assert.Empty(MistakeTests.Findings(Read("manifests.yaml")));

@@ -120,7 +120,7 @@ public sealed class ClusterPageTests : IAsyncDisposable
         if (seals)
         {
             await Run(Node, """
-                bloom network new shop --sealers 1 --coins 1000 --min-block-time 200ms --seed 203.0.113.1:8333
+                bloom network new shop --sealers 1 --coins 1000 --seed 203.0.113.1:8333
                 cp shop/network.json /etc/bloomcoin && cp shop/sealer-1.key /etc/bloomcoin/sealer.key
                 """);
         }

@@ -40,6 +40,16 @@ public sealed class ChangeEffectsTests(PostgreSqlServer server)
     }
 
     [Fact]
+    public async Task The_proposer_and_the_approvers_of_a_reward_read_how_often_fast_blocks_would_pay_it()
+    {
+        await using var network = new RelayedNetwork(nodes: 3, plain => plain with { MinBlockTimeMs = 200 });
+        await network.Start(0);
+
+        Assert.Contains("432000 times a day", await Run(network[0], "network", "propose", "--reward", "1", "--yes"));
+        Assert.Contains("432000 times a day", await Run(network[0], "network", "proposals"));
+    }
+
+    [Fact]
     public async Task A_fifth_sealer_raises_the_quorum_and_the_last_tolerated_liar_goes_only_with_a_named_quorum()
     {
         await using var network = new RelayedNetwork(nodes: 5, plain => plain with { Sealers = [.. plain.Sealers.Take(4)], Quorum = 3 });

@@ -143,7 +143,7 @@ internal static class ChangeNetwork
             var change = facts.Changes.First(one => one.Height == height);
             sheet.Add("change", $"at height {change.Height}");
             change.WriteTo(sheet);
-            if (change.Reward is { } reward) sheet.Add("reward", $"{sheet.Coins(reward)} a block");
+            if (change.Reward is { } reward) NetworkText.WriteReward(reward, facts.Symbol, facts.MinBlockTimeMs, sheet);
             if (change.FeeRate is not null) NetworkText.WriteFeeRate(change.FeeRate, facts.Symbol, sheet);
             if (facts.ClaimsFrom == height) sheet.Add("claims", NetworkText.Claims);
             if (facts.SignersFrom == height) sheet.Add("signers", NetworkText.Signers);

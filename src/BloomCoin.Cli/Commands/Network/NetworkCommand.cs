@@ -47,11 +47,11 @@ public static class NetworkCommand
         };
         var minBlockTime = new Option<TimeSpan?>("--min-block-time")
         {
-            Description = "Makes fast blocks: the time between two blocks while payments wait, 100ms to 1s. It cannot be changed later. "
-                + "[default: none]",
+            Description = "The time between two fast blocks while payments wait, 100ms to 1s; none for no fast blocks. It cannot be "
+                + "changed later. [default: 200ms if blocks pay no reward and --block-time is not given; otherwise none]",
             HelpName = "TIME",
-            CustomParser = result =>
-                DurationParser.ParseShort(result, NetworkDefinition.ShortestFastBlockMs, NetworkDefinition.LongestFastBlockMs),
+            CustomParser = result => result.Tokens is [{ Value: "none" }] ? TimeSpan.Zero
+                : DurationParser.ParseShort(result, NetworkDefinition.ShortestFastBlockMs, NetworkDefinition.LongestFastBlockMs),
         };
         var seeds = new Option<string[]>("--seed")
         {
@@ -99,7 +99,7 @@ public static class NetworkCommand
         command.SetAction(parsed =>
             allocate.Read(context, parsed, SymbolOf(parsed)) is not { } allocations ? ExitCode.Unusable : NewNetwork.Create(
             context, parsed.GetRequiredValue(name), SealersOf(parsed),
-            parsed.GetValue(blockTime) ?? NewNetwork.DefaultBlockTime, parsed.GetValue(minBlockTime),
+            new NewPace(parsed.GetValue(blockTime), parsed.GetValue(minBlockTime)),
             parsed.GetValue(seeds) ?? [], members.ReadNew(parsed),
             new NewCoins(parsed.GetValue(coins) ?? 0, allocations, parsed.GetValue(reward), parsed.GetValue(idleTime), SymbolOf(parsed))
             {

@@ -21,7 +21,7 @@ public static class NetworkText
         if (facts.MinBlockTimeMs is { } fast) sheet.Add("min_block_time", $"{fast} ms between blocks while payments wait");
         if (facts.Sealers is null) sheet.Add("sealers", "none: anybody can forge blocks, so nodes can follow this network but not mine on it");
         else facts.Sealers.WriteTo(sheet);
-        if (facts.Reward is { } reward) sheet.Add("reward", $"{Amount.Format(reward)} {facts.Symbol} a block");
+        if (facts.Reward is { } reward) WriteReward(reward, facts.Symbol, facts.MinBlockTimeMs, sheet);
         else WriteHalvings(facts, sheet);
         if (facts.Sealers is not null) WriteFeeRate(facts.FeeRate, facts.Symbol, sheet);
         if (facts.ClaimsFrom is { } from) sheet.Add("claims", from == 1 ? Claims : Invariant($"{Claims}, from height {from} on"));
@@ -36,7 +36,7 @@ public static class NetworkText
             sheet.Add("change", $"at height {change.Height}");
             if (!change.Keys.SequenceEqual(before!.Keys) || change.Quorum != before.Quorum || change.Parent is not null)
                 change.WriteTo(sheet);
-            if (change.Reward is { } changed) sheet.Add("reward", $"{Amount.Format(changed)} {facts.Symbol} a block");
+            if (change.Reward is { } changed) WriteReward(changed, facts.Symbol, facts.MinBlockTimeMs, sheet);
             if (change.FeeRate is not null) WriteFeeRate(change.FeeRate, facts.Symbol, sheet);
             before = change;
         }
@@ -59,6 +59,15 @@ public static class NetworkText
 
     /// <summary>Returns the pace of a network's blocks.</summary>
     internal static BlockPace GetPace(this NetworkFacts facts) => new(facts.BlockTime, facts.MinBlockTimeMs, facts.IdleTime);
+
+    /// <summary>Writes a reward, and how often fast blocks pay it.</summary>
+    internal static void WriteReward(ulong reward, string symbol, uint? minBlockTimeMs, FactSheet sheet)
+    {
+        sheet.Add("reward", $"{Amount.Format(reward)} {symbol} a block");
+        if (reward == 0 || minBlockTimeMs is not { } fast) return;
+        sheet.Add("reward_paid", Invariant($"every {fast} ms while payments wait, or {TimeSpan.MillisecondsPerDay / fast} times a day: ")
+            + "the network has fast blocks, and sealers can pay themselves");
+    }
 
     /// <summary>Writes a fee rate, and what it costs to fill the disks of all nodes.</summary>
     internal static void WriteFeeRate(ulong? rate, string symbol, FactSheet sheet)

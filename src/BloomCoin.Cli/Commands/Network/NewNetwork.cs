@@ -61,14 +61,9 @@ internal static class NewNetwork
     /// <summary>The variable that ./dev bloom sets, so that the printed commands are those of a clone.</summary>
     private const string CloneVariable = "BLOOM_IN_CLONE";
 
-    public static readonly TimeSpan DefaultBlockTime = TimeSpan.FromSeconds(5);
-
     public const string FileName = "network.json";
 
     private const string TreasuryName = "treasury.key";
-
-    private const string FastBlocksHint =
-        "Under load, payments wait seconds for a block. For fast blocks, create the network with --min-block-time 200ms instead.";
 
     private const string BeginElsewhere =
         "On another machine or in a container, it waits until you run bloom network begin here, with its address in --node.";
@@ -86,9 +81,6 @@ internal static class NewNetwork
         With three sealers on separate databases (--sealers 3), the loss of one loses no final payment.
         """;
 
-    private const string RewardHint =
-        "With fast blocks, the reward soon halves and ends. For one that lasts, create the network with --reward or --coins instead.";
-
     private static readonly IPNetwork[] ExampleNetworks = [IPNetwork.Parse("192.0.2.0/24"), IPNetwork.Parse("198.51.100.0/24"), IPNetwork.Parse("203.0.113.0/24"), IPNetwork.Parse("2001:db8::/32")];
 
     private static readonly string[] ExampleNames = [".example", ".example.com", ".example.net", ".example.org"];
@@ -96,7 +88,7 @@ internal static class NewNetwork
     /// <summary>Creates the folder, which must not exist, and prints what to do next.</summary>
     /// <returns>The exit code.</returns>
     public static int Create(
-        CommandContext context, string folder, NewSealers chosen, TimeSpan blockTime, TimeSpan? minBlockTime, IReadOnlyList<string> seeds,
+        CommandContext context, string folder, NewSealers chosen, NewPace pace, IReadOnlyList<string> seeds,
         IReadOnlyList<Hash256>? members, NewCoins coins)
     {
         var (sealers, given, quorum) = chosen;
@@ -109,16 +101,15 @@ internal static class NewNetwork
         {
             var name = Path.GetFileName(Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder)));
             var definition = new NetworkDefinition(
-                name, (uint)context.Time.GetUtcNow().ToUnixTimeSeconds(), (uint)blockTime.TotalSeconds,
+                name, (uint)context.Time.GetUtcNow().ToUnixTimeSeconds(), pace.Seconds,
                 [.. keys.Select(key => key.Address), .. given], Changes: [], seeds)
             {
                 Quorum = quorum ?? Quorums.DefaultFor(sealers),
                 HasClaims = true,
                 HasSigners = true,
                 Members = members,
-                MinBlockTimeMs = (uint?)minBlockTime?.TotalMilliseconds,
             };
-            var json = Encoding.UTF8.GetBytes(coins.AddTo(definition, treasury.Address).ToJson());
+            var json = Encoding.UTF8.GetBytes(pace.AddTo(coins.AddTo(definition, treasury.Address)).ToJson());
             var network = ChainParameters.Sealed(NetworkDefinition.Parse(json));   // fails if a value is not valid
 
             Directory.CreateDirectory(folder);
@@ -135,8 +126,7 @@ internal static class NewNetwork
                 NetworkFacts.Of(network).WriteTo(sheet);
                 var isInClone = context.Variable(CloneVariable) is not null;
                 context.Output.WriteLine(Explain(folder, chosen, keys.Count, seeds, hasTreasury: coins.Treasury > 0, isInClone));
-                if (minBlockTime is null) context.Output.WriteLine(FastBlocksHint);
-                if (minBlockTime is not null && network.Definition!.Reward is null) context.Output.WriteLine(RewardHint);
+                context.Output.WriteLine(pace.Explain(network.Definition!));
             });
         }
         catch (FormatException e)

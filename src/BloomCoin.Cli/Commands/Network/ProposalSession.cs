@@ -219,7 +219,7 @@ internal sealed class ProposalSession(
             sheet.Add("warning", $"{sheet.Address(key)} is a member afterwards, and reads on");
         foreach (var key in (network.Members ?? []).Except(remaining).Intersect(after.Sealers))
             sheet.Add("warning", $"{sheet.Address(key)} is a sealer afterwards, and reads on");
-        if (change.Reward is { } reward) sheet.Add("reward", $"{sheet.Coins(reward)} a block");
+        if (change.Reward is { } reward) NetworkText.WriteReward(reward, network.Symbol, network.MinBlockTimeMs, sheet);
         if (change.FeeRate is not null) NetworkText.WriteFeeRate(change.FeeRate, network.Symbol, sheet);
         if (change.Claims == true) sheet.Add("claims", $"{NetworkText.Claims}. Nodes of earlier versions cannot follow afterwards");
         if (change.Signers == true) sheet.Add("signers", $"{NetworkText.Signers}. Nodes of earlier versions cannot follow afterwards");
