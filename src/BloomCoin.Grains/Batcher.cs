@@ -4,6 +4,7 @@ namespace BloomCoin.Grains;
 /// <remarks>
 /// A call begins after its questions were asked, so its answers are as recent as their own would be. Its failure is the failure of each.
 /// No caller can cancel it, because the others need it. The callers' own limits bound the questions that wait.
+/// It runs in the context of no caller, so it has no trace, and is no reader unless <paramref name="ask"/> makes it one.
 /// </remarks>
 /// <param name="time">The clock.</param>
 /// <param name="most">The most questions of one call.</param>
@@ -23,7 +24,7 @@ internal sealed class Batcher<TQuestion, TAnswer>(TimeProvider time, int most, F
         lock (_lock)
         {
             _waiting.Enqueue(waiting);
-            if (!_isSending) _ = Task.Run(SendWaiting, CancellationToken.None);
+            if (!_isSending) ThreadPool.UnsafeQueueUserWorkItem(static self => _ = self.SendWaiting(), this, preferLocal: true);
             _isSending = true;
         }
 

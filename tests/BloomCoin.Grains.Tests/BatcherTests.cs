@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Threading.Channels;
 using Microsoft.Extensions.Time.Testing;
 
@@ -50,6 +51,16 @@ public sealed class BatcherTests
         for (; !next.IsCompleted; await Task.Yield()) _time.Advance(TimeSpan.FromSeconds(1));
         (await next).End.SetResult();
         Assert.Equal((-2, false), (await second, first.IsCompleted));
+    }
+
+    [Fact]
+    public async Task A_call_belongs_to_neither_the_trace_nor_the_request_of_its_first_caller()
+    {
+        using var trace = new Activity("first").Start();
+        RequestContext.Set("caller", "first");
+        var batcher = new Batcher<int, object?>(
+            _time, most: 1, _ => Task.FromResult<object?[]>([Activity.Current ?? RequestContext.Get("caller")]));
+        Assert.Null(await batcher.Ask(1, default));
     }
 
     private Task<Call> NextCall() => _calls.Reader.ReadAsync().AsTask().WaitAsync(TimeSpan.FromMinutes(3));

@@ -31,7 +31,7 @@ internal sealed partial class FinalTraces(PaymentTraces traces, IGrainFactory gr
             {
                 var found = await grains.GetGrain<ILedgerGrain>(0).FindTransaction(txid);
                 var isUndone = found is null || BlockHeader.HashOf(found.Header) != block;
-                if (isUndone || found!.Confirmations?.IsFinal != false)
+                if (isUndone || found!.Confirmations.CountsAsFinal())
                 {
                     traces.Settle(block, isFinal: !isUndone);
                     continue;

@@ -21,7 +21,7 @@ internal sealed class GatheredCall<TItem, TAnswer>
     /// <param name="most">The most items of one call.</param>
     /// <param name="call">Makes the call, and returns an answer or null for each item.</param>
     public GatheredCall(TimeProvider time, int most, Func<IReadOnlyList<TItem>, Task<TAnswer?[]>> call) =>
-        (_time, _call, _batcher) = (time, call, new(time, most, CallForAll));
+        (_time, _call, _batcher) = (time, call, new(time, most, Call));
 
     /// <summary>Returns null if the call has no answer for the item, or if the mempool's silo lacks the method.</summary>
     public async Task<TAnswer?> TryAsk(TItem item, CancellationToken cancellation)
@@ -30,14 +30,6 @@ internal sealed class GatheredCall<TItem, TAnswer>
         return Activity.Current is { Recorded: true }
             ? (await Call([item]).WaitAsync(cancellation))[0]
             : await _batcher.Ask(item, cancellation);
-    }
-
-    private async Task<TAnswer?[]> CallForAll(IReadOnlyList<TItem> items)
-    {
-        // The batcher runs in the context of the request that has started it.
-        Activity.Current = null;
-        RequestContext.Clear();
-        return await Call(items);
     }
 
     private async Task<TAnswer?[]> Call(IReadOnlyList<TItem> items)

@@ -20,12 +20,9 @@ internal sealed class ConfirmedBlock
     /// <summary>The votes and headers for its receipts, which the first use reads; null if they are not at hand.</summary>
     public Task<BlockProof?> Proof => _proof.Value;
 
-    /// <summary>Without sealers, a block counts as final as soon as it is on the best chain.</summary>
-    public static bool IsFinal(Confirmations? confirmations) => confirmations?.IsFinal != false;
-
     /// <summary>Returns null unless the summary of the block's height names that block, and calls it final.</summary>
     public static ConfirmedBlock? Of(RecentBlock block, BlockSummary? summary, BlockQueries queries) =>
-        summary is not null && IsFinal(summary.Confirmations) && BlockHeader.HashOf(summary.Header) == block.Hash
+        summary is not null && summary.CountsAsFinal() && BlockHeader.HashOf(summary.Header) == block.Hash
             ? new(block, summary, queries)
             : null;
 }

@@ -24,10 +24,14 @@ internal sealed class FinalBlockReader(
     /// <summary>How long the reader goes on after the last wait. A wallet may still ask for its receipt, or pay again.</summary>
     public static readonly TimeSpan Linger = TimeSpan.FromSeconds(5);
 
+    /// <summary>How long a step may take. A silent connection to the database would hold it for half a minute.</summary>
+    public static readonly TimeSpan LongestStep = TimeSpan.FromSeconds(5);
+
     /// <summary>The most blocks of one step. A reader that is further behind, as during a sync, begins again at the final block.</summary>
     public const int MaxBehind = 100;
 
     private const int MaxStepBytes = 2 << 20, MaxEvents = 256;
+    private const string NoAnswer = "the store has not answered in time";
 
     private readonly Lock _lock = new();
     private readonly Dictionary<Hash256, Awaited> _awaited = [];
@@ -81,14 +85,16 @@ internal sealed class FinalBlockReader(
             }
 
             _reading.Set();
+            using var late = new CancellationTokenSource(LongestStep, time);
+            using var end = CancellationTokenSource.CreateLinkedTokenSource(stopping, late.Token);
             try
             {
                 _news.Reset();
-                if (!await Step(stopping)) await _news.Wait(Poll, time, stopping);
+                if (!await Step(end.Token)) await _news.Wait(Poll, time, stopping);
             }
             catch (Exception failure) when (!stopping.IsCancellationRequested)
             {
-                if (_logged.TryTake()) log.FinalBlocksNotRead(failure.Message);
+                if (_logged.TryTake()) log.FinalBlocksNotRead(late.IsCancellationRequested ? NoAnswer : failure.Message);
                 await Task.Delay(Poll, time, stopping);
             }
 
@@ -105,15 +111,15 @@ internal sealed class FinalBlockReader(
     }
 
     /// <summary>Reads the next final blocks, and returns whether to go on at once.</summary>
-    private async Task<bool> Step(CancellationToken stopping)
+    private async Task<bool> Step(CancellationToken cancellation)
     {
         long step;
         lock (_lock) step = ++_steps;
         var known = _recent;
         var start = known?.Newest!.Height
-            ?? Math.Max(await votes.ReadFinalHeight(stopping), ((await chain.ReadTip(stopping))?.Height ?? 0) - MaxBehind);
-        var listed = await queries.ListBlocks(start, MaxBehind + 1);
-        var final = listed.TakeWhile(block => ConfirmedBlock.IsFinal(block.Confirmations)).ToList();
+            ?? Math.Max(await votes.ReadFinalHeight(cancellation), ((await chain.ReadTip(cancellation))?.Height ?? 0) - MaxBehind);
+        var listed = await queries.ListBlocks(start, MaxBehind + 1).WaitAsync(cancellation);
+        var final = listed.TakeWhile(FinalityRule.CountsAsFinal).ToList();
         if (known is not null && (final.Count > MaxBehind || ConfirmedBlock.Of(known.Newest!, final.FirstOrDefault(), queries) is null))
         {
             Drop(known);
@@ -123,7 +129,7 @@ internal sealed class FinalBlockReader(
         var next = (known is null ? final.TakeLast(1) : final.Skip(1)).ToList();
         if (next.Count == 0) return false;
         var recent = known ?? new RecentBlocks();
-        var bodies = await chain.ReadBlocks(next.ConvertAll(block => BlockHeader.HashOf(block.Header)), MaxStepBytes, stopping);
+        var bodies = await chain.ReadBlocks(next.ConvertAll(block => BlockHeader.HashOf(block.Header)), MaxStepBytes, cancellation);
         foreach (var (summary, bytes) in next.Zip(bodies))
         {
             if (bytes is null) return false;   // a failover has lost the block, which the next step notices

@@ -16,12 +16,13 @@ internal sealed class FinalTransactions(
     /// <summary>The most questions of one statement. A source has up to 100 KB.</summary>
     private const int MostPlaces = 1000, MostSources = 100;
 
-    private readonly Batcher<Hash256, int?> _heights = new(time, MostPlaces, async txids =>
+    private readonly Batcher<Hash256, int?> _heights = AsReaders<Hash256, int?>(time, MostPlaces, async txids =>
         [.. (await coins.ReadCoins([.. txids.Select(txid => new OutPoint(txid, 0))])).Select(found => found?.Coin.Height)]);
 
-    private readonly Batcher<RecentBlock, ConfirmedBlock?> _confirmations = new(time, MostPlaces, blocks => Confirm(blocks, queries));
+    private readonly Batcher<RecentBlock, ConfirmedBlock?> _confirmations =
+        AsReaders<RecentBlock, ConfirmedBlock?>(time, MostPlaces, blocks => Confirm(blocks, queries));
 
-    private readonly Batcher<Hash256, byte[]?> _sources = new(time, MostSources, async txids =>
+    private readonly Batcher<Hash256, byte[]?> _sources = AsReaders<Hash256, byte[]?>(time, MostSources, async txids =>
     {
         Hash256[] distinct = [.. txids.Distinct()];
         var found = distinct.Zip(await queries.ReadTransactions(distinct)).ToDictionary();
@@ -40,13 +41,20 @@ internal sealed class FinalTransactions(
                 using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, silo.ApplicationStopping);
                 await ((Task)wait.Ended.WaitAsync(left, time, end.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 cancellation.ThrowIfCancellationRequested();
-                if (!wait.Ended.IsCompleted) return null;
+                if (!wait.Ended.IsCompleted) break;
                 if (await wait.Ended is var (block, index)) return await Answer(block, index, receipt, cancellation);
             }
+
+            // The reader may be held up, so only the store can say that the transaction is not final.
+            return await _heights.Ask(txid, cancellation) is null ? null : await FindStored(txid, cancellation);
         });
 
     public Task<FinalTransaction?> FindRecent(Hash256 txid, ReceiptNeed receipt, CancellationToken cancellation) =>
         Ask(nameof(FindRecent), () => Recall(txid, receipt, cancellation));
+
+    private static Batcher<TQuestion, TAnswer> AsReaders<TQuestion, TAnswer>(
+        TimeProvider time, int most, Func<IReadOnlyList<TQuestion>, Task<TAnswer[]>> ask) =>
+        new(time, most, questions => ReaderQueue.AsReader(() => ask(questions)));
 
     /// <summary>Lists the heights of some blocks at once, and returns for each block whether it is still final.</summary>
     private static async Task<ConfirmedBlock?[]> Confirm(IReadOnlyList<RecentBlock> blocks, BlockQueries queries)
@@ -80,10 +88,13 @@ internal sealed class FinalTransactions(
 
         // The reader ends the waits of a block after it has added that block.
         if (height > read || wait.Ended.IsCompleted || reader.Find(txid) is not null) return null;
-        return await queries.FindTransaction(txid, cancellation) is { } found && ConfirmedBlock.IsFinal(found.Confirmations)
+        return await FindStored(txid, cancellation);
+    }
+
+    private async Task<FinalTransaction?> FindStored(Hash256 txid, CancellationToken cancellation) =>
+        await queries.FindTransaction(txid, cancellation) is { } found && found.Confirmations.CountsAsFinal()
             ? new(found, Receipt: null)
             : null;
-    }
 
     private async Task<FinalTransaction> Answer(ConfirmedBlock confirmed, int index, ReceiptNeed need, CancellationToken cancellation)
     {

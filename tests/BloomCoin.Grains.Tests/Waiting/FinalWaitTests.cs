@@ -64,6 +64,22 @@ public sealed class FinalWaitTests
         Assert.Equal(block.Hash, (await later.Ended)!.Value.Block.Block.Hash);
     }
 
+    [Theory, InlineData(0), InlineData(864_000)]
+    public async Task A_silent_connection_of_the_reader_neither_denies_a_final_transaction_nor_holds_a_long_wait(int seconds)
+    {
+        await using var scene = await WaitScene.Start();
+        var block = scene.Node.Make(scene.Node.Genesis, "b")[0];
+        using (scene.Reader.Begin(default)) await scene.AwaitReader(0);
+        scene.Silence = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        scene.Reader.Wake();
+        await scene.Silence.Task.WaitAsync(Eventually.Limit);
+        await scene.Node.Append(block);
+        await scene.Node.Commit(block, "bc");
+
+        var wait = scene.Finals.Wait(block.Transactions[0].Id, TimeSpan.FromSeconds(seconds), ReceiptNeed.Usual, CancellationToken.None);
+        Assert.Equal(1, (await (seconds == 0 ? wait : scene.PollUntil(wait)))?.Found.Height);
+    }
+
     [Fact]
     public async Task A_reorganisation_ends_only_the_wait_of_the_block_that_becomes_final()
     {

@@ -48,6 +48,9 @@ internal sealed class WaitScene : IEventLogGrain, IAsyncDisposable
 
     public bool IsStoreDown { get; set; }
 
+    /// <summary>If set, the next listing on a connection of the chain never gets an answer. That call completes it.</summary>
+    public TaskCompletionSource? Silence { get; set; }
+
     public static async Task<WaitScene> Start(int? quorum = 2)
     {
         var scene = new WaitScene(await VotingScene.Start(quorum: quorum));
@@ -94,6 +97,9 @@ internal sealed class WaitScene : IEventLogGrain, IAsyncDisposable
     private T Store<T>(Func<ChainStorage, T> select) => Forwarder.Of<T>((method, arguments) =>
     {
         Calls.Enqueue(method.Name);
+        if (method.Name == nameof(ICoinStore.ReadCoins)) Assert.True(ReaderQueue.IsReader, "a wait has taken a connection of the chain");
+        if (method.Name == nameof(IChainStore.ReadOutlines) && !ReaderQueue.IsReader && Silence?.TrySetResult() == true)
+            return new TaskCompletionSource<IReadOnlyList<BlockOutline>>().Task;
         return IsStoreDown
             ? throw new ChainStoreException("the database went away", isTransient: true, null)
             : method.Invoke(select(Node.Storage), BindingFlags.DoNotWrapExceptions, null, arguments, null);
