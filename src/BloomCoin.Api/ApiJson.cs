@@ -32,6 +32,8 @@ namespace BloomCoin.Api;
 [JsonSerializable(typeof(PayeeTable))]
 [JsonSerializable(typeof(PayeesFacts))]
 [JsonSerializable(typeof(BalanceFacts))]
+[JsonSerializable(typeof(PastBalanceFacts))]
+[JsonSerializable(typeof(OrderStatusFacts))]
 [JsonSerializable(typeof(AvailableFacts))]
 [JsonSerializable(typeof(ClaimsFacts))]
 [JsonSerializable(typeof(UnspentPage))]

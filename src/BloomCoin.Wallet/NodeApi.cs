@@ -4,6 +4,7 @@ using System.Net.Http.Headers;
 using System.Net.Http.Json;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization.Metadata;
+using System.Web;
 using BloomCoin.Chain;
 using BloomCoin.Wallet.Journals;
 using BloomCoin.Wallet.Paying;
@@ -139,7 +140,7 @@ public sealed class NodeApi : IDisposable
             var page = await Get(at, type, cancellation);
             if (page is ApiRecord && type.Properties.FirstOrDefault(member => member.Name == "next")?.Get?.Invoke(page) is string named
                 && named == at)
-                throw new NodeException($"{Address} repeats a page of a list: a proxy or cache ignores the query");
+                throw RepeatsPage();
             yield return page;
             at = next(page);
         }
@@ -186,6 +187,38 @@ public sealed class NodeApi : IDisposable
     /// <summary>Returns what an address owns.</summary>
     public Task<BalanceFacts> GetBalance(Hash256 address, CancellationToken cancellation = default) =>
         Get($"addresses/{address}", ApiJson.Default.BalanceFacts, cancellation);
+
+    /// <summary>Returns the balance of an address at the end of a day in UTC.</summary>
+    /// <inheritdoc cref="GetBalanceAt(Hash256, DateTimeOffset, CancellationToken)" path="/exception"/>
+    public Task<PastBalanceFacts> GetBalanceAt(Hash256 address, DateOnly day, CancellationToken cancellation = default) =>
+        GetBalanceAt(address, new DateTimeOffset(day, TimeOnly.MaxValue, TimeSpan.Zero), cancellation);
+
+    /// <summary>Returns the balance of an address after the last block that is not dated after a time.</summary>
+    /// <exception cref="NodeException">With the status 404 if the node has no final block that is dated after that moment.</exception>
+    public async Task<PastBalanceFacts> GetBalanceAt(Hash256 address, DateTimeOffset time, CancellationToken cancellation = default)
+    {
+        var at = UtcTime.Format(time);
+        var balance = await Get($"addresses/{address}/balance?at={at}", ApiJson.Default.PastBalanceFacts, cancellation);
+        return balance.At == at
+            ? balance
+            : throw new NodeException($"{Address} answers with the balance of another moment: a proxy or cache ignores the query");
+    }
+
+    /// <summary>Returns a page of an address's transactions, newest first, with their payments and references.</summary>
+    /// <remarks>The first page begins with the pending transactions, which do not count towards <paramref name="count"/>.</remarks>
+    /// <param name="address">The address.</param>
+    /// <param name="before">The <see cref="HistoryRows.Next"/> of the previous page; null for the first page.</param>
+    /// <param name="count">The most transactions in blocks, 1 to 1000.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    public async Task<HistoryRows> ReadHistory(
+        Hash256 address, string? before = null, int count = 100, CancellationToken cancellation = default)
+    {
+        var start = before is null ? "" : $"&before={Uri.EscapeDataString(before)}";
+        var page = await Get(
+            FormattableString.Invariant($"addresses/{address}/history?limit={count}{start}"), ApiJson.Default.HistoryPage, cancellation);
+        var next = page.Next is { } path ? HttpUtility.ParseQueryString(path.Split('?')[^1])["before"] : null;
+        return next is null || next != before ? new(page.Transactions, next, page.Incomplete == true) : throw RepeatsPage();
+    }
 
     /// <summary>Returns whether any payer has paid an id, as <see cref="BloomWallet.FindOrder"/> does for its key.</summary>
     public Task<OrderStatus> FindOrder(Hash256 payer, string id, CancellationToken cancellation = default) =>
@@ -274,6 +307,8 @@ public sealed class NodeApi : IDisposable
     /// <summary>Returns a view that shares this object's connections, and must not be disposed.</summary>
     internal NodeApi With(Action<string>? onNote, bool waitsIfUnavailable = true) =>
         new(Reader with { OnNote = onNote, WaitsIfUnavailable = waitsIfUnavailable }) { WaitsForNode = WaitsForNode };
+
+    private NodeException RepeatsPage() => new($"{Address} repeats a page of a list: a proxy or cache ignores the query");
 
     private void Expect(string? network, string setting)
     {

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using BloomCoin.Chain;
 using BloomCoin.Keys;
 
@@ -20,8 +21,23 @@ public sealed record OrderStatus(OrderState State, IReadOnlyList<Hash256> Transa
     public int UnsentParts { get; init; }
 
     /// <summary>The id under which <c>bloom pay --rest</c> can still pay further rows; null if no rest can begin now.</summary>
-    /// <remarks>Cancel it before you pay such rows under a new id.</remarks>
+    /// <remarks>
+    /// Cancel it before you pay such rows under a new id. It does not mean that anybody is unpaid: a paid id has one too, because rows can
+    /// be added to its table.
+    /// </remarks>
     public string? NextRest { get; init; }
+
+    /// <summary>Returns the name of the state in the API, such as partly_paid.</summary>
+    internal string NameState() => JsonNamingPolicy.SnakeCaseLower.ConvertName($"{State}");
+
+    /// <summary>Returns the answer of the API and of bloom.</summary>
+    internal OrderStatusFacts ToFacts(string id)
+    {
+        return new(id, NameState(), [.. Transactions.Select(txid => $"{txid}")], Block, List(Paid), List(Pending), UnsentParts, NextRest);
+
+        static PayeeFacts[] List(IEnumerable<Payee> payees) =>
+            [.. payees.Select(payee => new PayeeFacts($"{payee.Address}", payee.Amount, payee.Reference))];
+    }
 
     /// <summary>Returns who is paid and what is undecided, in a few words.</summary>
     internal string Summarise() => string.Join(", ", ((string?[])

@@ -12,7 +12,7 @@ using BloomCoin.Wallet;
 namespace BloomCoin.Client;
 
 /// <summary>Answers a wallet as the HTTP API would, and turns the failures of the client into those of that API.</summary>
-internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
+internal class OrleansWalletNode(IBloomClient node) : IWalletNode
 {
     private readonly KnownToWallets _known = KnownToWallets.Of(node);
 
@@ -28,10 +28,11 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
         return (identity.Network, identity.Genesis.ToString());
     }
 
-    public async Task<NodeAnswer<IReadOnlyList<ClaimFacts>>> FindClaims(Hash256 payer, UInt128[] names, CancellationToken cancellation) =>
+    public virtual async Task<NodeAnswer<IReadOnlyList<ClaimFacts>>> FindClaims(
+        Hash256 payer, UInt128[] names, CancellationToken cancellation) =>
         new([.. (await Translate(node.Ledger.FindClaims(payer, names, cancellation))).Select(ClaimFacts.Of)]);
 
-    public async Task<NodeAnswer<AvailableFacts>> GetFunds(Hash256 payer, UInt128[] names, CancellationToken cancellation)
+    public virtual async Task<NodeAnswer<AvailableFacts>> GetFunds(Hash256 payer, UInt128[] names, CancellationToken cancellation)
     {
         var funds = AvailableFacts.Of(payer.ToString(), await Translate(node.Ledger.GetOrderFunds(payer, names, cancellation)));
         if (funds.Available == 0) await ThrowIfBehind(cancellation);
@@ -93,7 +94,7 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
     public async Task<bool> HasFeeRate(int height, CancellationToken cancellation) =>
         (await FindDefinition(cancellation))?.FeeRateAt(height) is not null;
 
-    public async Task<Transaction?> Read(Hash256 txid, CancellationToken cancellation)
+    public virtual async Task<Transaction?> Read(Hash256 txid, CancellationToken cancellation)
     {
         if (await ReadPending(txid, cancellation) is { } pending) return pending;
         return (await Translate(node.Chain.FindTransaction(txid, cancellation)))?.Parse();

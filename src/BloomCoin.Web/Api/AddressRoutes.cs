@@ -4,6 +4,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Client.Facts;
+using BloomCoin.Client.Reading;
 using Microsoft.AspNetCore.Mvc;
 
 namespace BloomCoin.Web.Api;
@@ -31,8 +32,10 @@ internal static class AddressRoutes
             .ForFunds();
         api.MapGet("/addresses/{address}/claims", FindClaims).WithName("findClaims").WithTags("Addresses")
             .WithSummary("Returns the transactions that claim names for a payer")
-            .WithDescription("Finds pending transactions and those on the best chain. A name without a claim has no entry.")
+            .WithDescription("Finds pending transactions and those on the best chain. A name without a claim has no entry. Wallets use "
+                + "this route; to ask whether an id is paid, use `order`.")
             .ForPayments();
+        SupportRoutes.Map(api);
         api.MapGet("/addresses/{address}/unspent", ListUnspent).WithName("listUnspent").WithSummary("Lists the unspent outputs of an address").WithTags("Addresses")
             .WithDescription("A payment can spend those that are neither immature nor pending. Pages add up to a balance only if "
                 + "they have the same `height`.");
@@ -42,10 +45,12 @@ internal static class AddressRoutes
     }
 
     private static async Task<Results<Ok<BalanceFacts>, ProblemHttpResult>> GetBalance(
-        [FromServices] IStoredChain chain,
+        HttpRequest request, [FromServices] IStoredChain chain,
         [Description("An Ed25519 public key, 64 hexadecimal digits.")] string address, CancellationToken cancellation)
     {
         if (!AddressText.TryParse(address, out var owner, out var fault)) return Problem.Malformed($"{address} {fault}");
+        if (request.Query.ContainsKey("at") || request.Query.ContainsKey("height"))
+            return Problem.Malformed($"this is the present balance; a past one is at {ApiPath.Prefix}/addresses/{owner}/balance?at=DAY");
         var balance = await chain.ReadBalance(owner, cancellation);
         return TypedResults.Ok(BalanceFacts.Of(owner.ToString(), balance, unspent: null));
     }
@@ -142,6 +147,17 @@ internal static class AddressRoutes
             last = place;
         }
 
-        return TypedResults.Ok(await AddressHistory.ReadPage(node, mempool, owner, last, limit ?? DefaultPage, sent == true, cancellation));
+        var (count, isSentOnly) = (limit ?? DefaultPage, sent == true);
+        var waiting = last is null ? await mempool.Read(cancellation) : [];
+        var isCut = last is null && mempool.IsCut;
+        var page = await AddressHistory.ReadPage(node, owner, last, count, isSentOnly, cancellation);
+        var pending = await PendingHistory.Find(node, waiting, owner, page.FirstRead.Transactions, cancellation);
+        var filter = isSentOnly ? "&sent=true" : "";
+        return TypedResults.Ok(new HistoryPage(
+            owner.ToString(), page.FirstRead.IndexedHeight, [.. pending.Where(row => !isSentOnly || row.Sent > 0), .. page.Rows],
+            page.Next is { } end ? ApiPath.Of($"/addresses/{owner}/history?before={end}&limit={count}{filter}") : null)
+        {
+            Incomplete = isCut || page.IsIncomplete ? true : null,
+        });
     }
 }

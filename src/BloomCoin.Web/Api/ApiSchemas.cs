@@ -15,6 +15,7 @@ internal static class ApiSchemas
     private static readonly Dictionary<(Type Record, string Property), string[]> Choices = new()
     {
         [(typeof(PaymentEventFacts), "state")] = ["pending", "in_block", "final", "undone", "start"],
+        [(typeof(OrderStatusFacts), "state")] = ["unknown", "open", "paid", "cancelled", "partly_paid"],
         [(typeof(PaceFacts), "state")] = ["idle", "working", "stalled"],
         [(typeof(HeaderFacts), "branch")] = ["best", "side"],
         [(typeof(SearchFacts), "kind")] = ["block", "transaction", "address", "peer"],
@@ -66,7 +67,8 @@ internal static class ApiSchemas
             if (place is ("listPeers", "sort")) schema.Type = JsonSchemaType.String | JsonSchemaType.Integer;
             if (place is ("exportPayments", "after"))
                 (schema.Type, schema.Minimum) = (JsonSchemaType.String | JsonSchemaType.Integer, "-1");
-            if (place is ("exportStatement" or "exportHistory" or "exportPayments", "from" or "to")) schema.Format = "date";
+            if (place is ("exportStatement" or "exportHistory" or "exportPayments", "from" or "to") or ("getBalanceAt", "at"))
+                schema.Format = "date";
         }
     }
 

@@ -76,7 +76,7 @@ internal static partial class HistoryTable
 
         if (HeadRequest.Is(context)) return TypedResults.Bytes([], Type);
 
-        var pending = await AddressHistory.FindPending(node, waiting, owner, newest, cancellation);
+        var pending = await PendingHistory.Find(node, waiting, owner, newest, cancellation);
         if (marksEnd) context.Response.Headers[EndHeader] = EndLine;
         return TypedResults.Stream(Write, Type, $"bloom-{owner.ToString()[..8]}{form.Suffix}.csv");
 

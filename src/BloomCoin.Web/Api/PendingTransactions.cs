@@ -2,6 +2,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Client.Facts;
+using BloomCoin.Client.Reading;
 
 namespace BloomCoin.Web.Api;
 

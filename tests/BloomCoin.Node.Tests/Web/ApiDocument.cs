@@ -148,7 +148,7 @@ internal sealed class ApiDocument(JsonNode root)
             get
             {
                 if (Name is "text" or "gateway") yield break;   // any text is valid
-                yield return Name == "reference" ? "%0A%01" : "wrong";
+                yield return Name == "reference" ? "%0A%01" : Name == "id" && !IsInPath ? "%20" : "wrong";
                 if (Schema["minimum"] is { } least) yield return $"{least.GetValue<long>() - 1}";
                 if (Schema["maximum"] is { } most) yield return $"{most.GetValue<long>() + 1}";
             }

@@ -4,6 +4,7 @@ using System.Runtime.Versioning;
 using BloomCoin.Abstractions;
 using BloomCoin.Api;
 using BloomCoin.Chain;
+using BloomCoin.Client;
 using BloomCoin.Keys;
 using BloomCoin.Node.Tests.Finality;
 using BloomCoin.Node.Tests.Processes;
@@ -97,6 +98,33 @@ public sealed class BehindTests
         {
             held.SetResult();
         }
+    }
+
+    [Fact, UnsupportedOSPlatform("windows")]
+    public async Task A_reader_that_is_cut_off_answers_only_for_an_id_that_is_decided()
+    {
+        const string Reason = "the node is not in contact with its network";
+        await using var network = new RelayedNetwork(nodes: 2, all => all with { Sealers = [all.Sealers[0]], Quorum = 1 });
+        await network.Start(0, 1);
+        var (key, payee) = (network.Files.Keys[0], new Payee(network.Files.Keys[1].Address, 1000));
+        using var sealer = new NodeApi(Browser.At(network[0]), token: null, TimeProvider.System);
+        using var wallet = new BloomWallet(sealer, key);
+        using var reader = new ApiClient(Browser.At(network[1]));
+        await using var client = await Bloom.Connect(network[1]);
+        await wallet.Pay("early", payee);
+        await Eventually.Passes(async () => Assert.Equal(("paid", "unknown"), (await StateOf("early"), await StateOf("late"))));
+
+        network.Divide();
+        await network.Links.Single().Reset();
+        await network.AwaitReason(1, Reason);
+        await wallet.Pay("late", payee);
+
+        Assert.Equal(("paid", OrderState.Paid), (await StateOf("early"), (await client.Node.FindOrder(key.Address, "early")).State));
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, await reader.Status(HttpMethod.Get, $"addresses/{key.Address}/order?id=late"));
+        Assert.Equal(Reason, (await Assert.ThrowsAsync<NodeException>(() => client.Node.FindOrder(key.Address, "late"))).Message);
+
+        async Task<string> StateOf(string id) =>
+            (await reader.Get($"addresses/{key.Address}/order?id={id}", ApiJson.Default.OrderStatusFacts)).State;
     }
 
     [Fact, UnsupportedOSPlatform("windows")]

@@ -1,8 +1,8 @@
 using System.Runtime.Versioning;
 using BloomCoin.Api;
+using BloomCoin.Client.Reading;
 using BloomCoin.Keys;
 using BloomCoin.Node.Tests.Processes;
-using BloomCoin.Web.Api;
 
 namespace BloomCoin.Node.Tests.Web;
 

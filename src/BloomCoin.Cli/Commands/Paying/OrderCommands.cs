@@ -101,7 +101,7 @@ public static class OrderCommands
     /// <summary>Prints the result of a cancellation, and returns its exit code. Only here does 1 arise: somebody is paid.</summary>
     internal static int EndCancellation(CommandContext context, string id, OrderStatus status, bool asJson, bool advisesRest = false)
     {
-        Print(context, $"{DraftFiles.Escape(id)} is {OrderFacts.NameOf(status.State)}", id, status, asJson);
+        Print(context, $"{DraftFiles.Escape(id)} is {status.NameState()}", id, status, asJson);
         return status switch
         {
             { State: OrderState.Cancelled } => ExitCode.Done,
@@ -152,10 +152,10 @@ public static class OrderCommands
     internal static void Print(
         CommandContext context, string? change, string id, OrderStatus status, bool asJson, SignersFacts? signers = null)
     {
-        var facts = OrderFacts.Of(id, status) with { NewSigners = signers };
+        var facts = status.ToFacts(id) with { NewSigners = signers };
         if (asJson)
         {
-            context.Report(change, facts, PayingJson.Default.OrderFacts);
+            context.Report(change, facts, ApiJson.Indented.OrderStatusFacts);
             return;
         }
 

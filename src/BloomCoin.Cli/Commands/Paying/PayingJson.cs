@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Serialization;
 using BloomCoin.Chain;
 using BloomCoin.Keys;
@@ -45,27 +44,6 @@ internal sealed record PaidPartFacts(
         part.Transaction.Bytes.Length, part.Block);
 }
 
-/// <summary>What bloom order and bloom cancel print with --json.</summary>
-/// <param name="Block">The block of the last transaction.</param>
-/// <param name="Paid">The payees of the final transactions.</param>
-/// <param name="Pending">The payees of the others.</param>
-/// <param name="UnsentParts">The number of transactions that the order still needs.</param>
-/// <param name="NextRest">The id under which --rest can still pay; null if no rest can begin now.</param>
-internal sealed record OrderFacts(
-    string Id, string State, IReadOnlyList<string> Txids, BlockPlaceFacts? Block, IReadOnlyList<VerifiedPayeeFacts> Paid,
-    IReadOnlyList<VerifiedPayeeFacts> Pending, int UnsentParts, string? NextRest)
-{
-    /// <summary>The signers that the order sets, if it is a change of signers.</summary>
-    public SignersFacts? NewSigners { get; init; }
-
-    public static OrderFacts Of(string id, OrderStatus status) => new(
-        id, NameOf(status.State), [.. status.Transactions.Select(txid => $"{txid}")], status.Block,
-        [.. status.Paid.Select(VerifiedPayeeFacts.Of)], [.. status.Pending.Select(VerifiedPayeeFacts.Of)], status.UnsentParts,
-        status.NextRest);
-
-    public static string NameOf(OrderState state) => JsonNamingPolicy.SnakeCaseLower.ConvertName($"{state}");
-}
-
 /// <summary>What bloom send --json prints: an entry for each transaction, in the order of the command line.</summary>
 internal sealed record SentFacts(IReadOnlyList<SentPartFacts> Transactions);
 
@@ -93,7 +71,6 @@ internal sealed record VerifiedPayeeFacts(string Address, ulong Amount, string? 
     PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
     WriteIndented = true)]
 [JsonSerializable(typeof(PaidFacts))]
-[JsonSerializable(typeof(OrderFacts))]
 [JsonSerializable(typeof(SentFacts))]
 [JsonSerializable(typeof(VerifiedFacts))]
 internal sealed partial class PayingJson : JsonSerializerContext;

@@ -86,7 +86,7 @@ public static class DraftCommands
             if (draft.Cancels) return OrderCommands.EndCancellation(context, draft.Id, status, asJson);
             if (draft.NewSigners is { } signers && !asJson)
                 return context.End(ExitCode.Done, $"the change to {signers} is final{status.Block.Describe()}");
-            OrderCommands.Print(context, $"{DraftFiles.Escape(draft.Id)} is {OrderFacts.NameOf(status.State)}", draft.Id, status, asJson);
+            OrderCommands.Print(context, $"{DraftFiles.Escape(draft.Id)} is {status.NameState()}", draft.Id, status, asJson);
             return status.State == OrderState.Paid ? ExitCode.Done : ExitCode.Refused;
         });
         return command;

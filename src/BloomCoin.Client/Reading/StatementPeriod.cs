@@ -1,9 +1,9 @@
 using System.Globalization;
 using BloomCoin.Abstractions;
+using BloomCoin.Api;
 using BloomCoin.Chain;
-using BloomCoin.Client;
 
-namespace BloomCoin.Web.Api;
+namespace BloomCoin.Client.Reading;
 
 /// <summary>The first and the last moment of a statement. Both belong to the period.</summary>
 internal sealed record StatementPeriod(DateTimeOffset First, DateTimeOffset Last)
@@ -48,12 +48,12 @@ internal sealed record StatementPeriod(DateTimeOffset First, DateTimeOffset Last
 
     /// <summary>Returns the time of a block; null if the best chain has none at that height.</summary>
     public static async Task<DateTimeOffset?> FindTime(IChainClient chain, int height, CancellationToken cancellation) =>
-        await chain.ListBlocks(height, 1, cancellation) is [var block]
-            ? DateTimeOffset.FromUnixTimeSeconds(BlockHeader.Read(block.Header).Timestamp)
-            : null;
+        await chain.ListBlocks(height, 1, cancellation) is [var block] ? TimeOf(block) : null;
+
+    public static DateTimeOffset TimeOf(BlockSummary block) => DateTimeOffset.FromUnixTimeSeconds(BlockHeader.Read(block.Header).Timestamp);
 
     /// <summary>Returns the first height whose block is later than a time. Timestamps never fall with the height.</summary>
-    private static async Task<int> FindAfter(DateTimeOffset time, IChainClient chain, int tip, CancellationToken cancellation)
+    public static async Task<int> FindAfter(DateTimeOffset time, IChainClient chain, int tip, CancellationToken cancellation)
     {
         var (inside, after) = (-1, tip + 1);
         while (after - inside > 1)
