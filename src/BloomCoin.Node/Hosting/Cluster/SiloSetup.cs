@@ -44,7 +44,7 @@ internal static class SiloSetup
         silo.AddAdoNetGrainStorage(
             Provider, options => (options.Invariant, options.DataSource) = (storage.OrleansInvariant, storage.Orleans));
         UseBinaryGrainStorage(silo.Services);
-        WatchOrleansTables(silo.Services);
+        WatchOrleansTables(silo.Services, canFailOver: storage.DataDirectory is null);
 
         silo.AddBloomCoinStore(storage);
         silo.Services.AddSingleton(parameters);
@@ -78,12 +78,13 @@ internal static class SiloSetup
     }
 
     /// <summary>Lets <see cref="DatabaseWatch"/> see Orleans' calls of the database too.</summary>
-    private static void WatchOrleansTables(IServiceCollection services)
+    private static void WatchOrleansTables(IServiceCollection services, bool canFailOver)
     {
         services.AddKeyedSingleton(GrainStorage.Name, (provider, _) =>
             CallsOf(provider).Watch("GrainStorage", provider.GetRequiredKeyedService<IGrainStorage>(Provider)));
-        services.Replace(ServiceDescriptor.Singleton(provider =>
-            CallsOf(provider).Watch<IMembershipTable>("Membership", ActivatorUtilities.CreateInstance<AdoNetClusteringTable>(provider))));
+        services.Replace(ServiceDescriptor.Singleton(provider => CallsOf(provider).Watch<IMembershipTable>("Membership", canFailOver
+            ? ActivatorUtilities.CreateInstance<RepairedMembership>(provider)
+            : ActivatorUtilities.CreateInstance<AdoNetClusteringTable>(provider))));
 
         static StoreCalls CallsOf(IServiceProvider provider) => provider.GetRequiredService<StoreMetrics>().Calls;
     }
