@@ -61,6 +61,10 @@ public sealed record AvailableFacts(
     [JsonPropertyName("fee_rate")]
     public ulong? FeeRate { get; init; }
 
+    /// <summary>The greatest possible number of available outputs beyond <c>outputs</c>; null if that list has all of them.</summary>
+    [JsonPropertyName("unlisted")]
+    public long? Unlisted { get; init; }
+
     /// <summary>The transactions that claim the requested names; null if the node has not looked any up. Sign no order then.</summary>
     [JsonPropertyName("claims")]
     public IReadOnlyList<ClaimFacts>? Claims { get; init; }

@@ -78,7 +78,7 @@ public sealed class Purse
     }
 
     /// <summary>Returns for how many inputs a transaction has room, within the limits of the network and of the key.</summary>
-    internal int MostInputs(int outputs) => Math.Min(
+    public int MostInputs(int outputs) => Math.Min(
         (Payment.MaxLength - Payment.LengthOf(0, outputs)) / TransactionInput.Length,
         (MaxSignedBytes - Payment.LengthOf(0, outputs)) / (TransactionInput.Length - TransactionInput.SignatureLength));
 }

@@ -26,8 +26,8 @@ public sealed class PaymentException : Exception
 
     /// <summary>The units that the address lacks for the amounts and the fees; null unless that is why the order is refused.</summary>
     /// <remarks>
-    /// One payment of this amount to the address is enough. Only an order that must first join small coins can need further fees, and
-    /// an address with several signers needs a coin for each signature.
+    /// One payment of this amount to the address is enough. If the order needs several transactions, as for joining small coins, it
+    /// has the most that their fees can be, so a little may be left. Several signers need a coin for each signature.
     /// </remarks>
     public UInt128? MissingAmount { get; init; }
 

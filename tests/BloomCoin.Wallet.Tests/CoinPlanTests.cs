@@ -50,9 +50,10 @@ public sealed class CoinPlanTests : IDisposable
             var plan = CoinPlan.Of(more, wish, CoinStock.Idle);
             Assert.Null(plan.Shortfall);
             refusals++;
-            if (list.Coins.Length >= list.Signers.Threshold) Assert.InRange(plan.Steps[^1].Payment.Change, 0ul, 1000ul);
-        }, seeds: 1500);
-        Assert.InRange(refusals, 100, 1400);
+            var most = wish.Parts.Count == 1 ? 1000ul : 3000ul;
+            if (list.Coins.Length >= list.Signers.Threshold) Assert.InRange(plan.Steps[^1].Payment.Change, 0ul, most);
+        }, seeds: 3000);
+        Assert.InRange(refusals, 200, 2800);
     }
 
     [Fact]

@@ -49,6 +49,9 @@ internal sealed class ModelNode(ModelChain chain) : NodeStub
 
     public bool MayPay { get; set; } = true;
 
+    /// <summary>False for a node of version 0.17.0.</summary>
+    public bool CountsUnlisted { get; set; } = true;
+
     public TimeSpan? BlockTime { get; set; }
 
     /// <summary>Answers a request to wait for finality; by default as a node that cannot wait.</summary>
@@ -99,6 +102,7 @@ internal sealed class ModelNode(ModelChain chain) : NodeStub
         {
             FeeRate = chain.FeeRate ?? 1,
             Claims = ClaimsOf(address, names),
+            Unlisted = coins.Count > 999 && CountsUnlisted ? coins.Count - 999 : null,
         });
     });
 

@@ -156,6 +156,55 @@ public sealed class RefusalTests : IDisposable
         await call();
     }
 
+    [Theory, InlineData("pay", 8_140_000), InlineData("draft", 10_130_000), InlineData("sign", 10_130_000)]
+    public async Task The_missing_amount_of_more_coins_than_a_transaction_spends_is_enough(string kind, ulong most)
+    {
+        _chain.Fund(_key.Address, Enumerable.Repeat(10_000ul, 1200));
+        var order = new WalletOrder(new Payee(TestBlocks.Bob, 20_000_000));
+        Func<Task> call = kind switch
+        {
+            "draft" => () => _wallet.Draft("x", order),
+            "sign" => () => _wallet.Sign(order),
+            _ => () => _wallet.Pay("x", order),
+        };
+        var missing = (ulong)(await Assert.ThrowsAsync<PaymentException>(call)).MissingAmount!.Value;
+        Assert.InRange(missing, 8_000_000ul, most);
+        _chain.Fund(_key.Address, missing);
+        await call();
+    }
+
+    [Fact]
+    public void The_missing_amount_pays_the_joins_of_any_coins_and_exceeds_the_need_only_by_fees() => Searches.Search((random, time) =>
+    {
+        var (chain, fee) = (new ModelChain(), random.GetItems([PaymentFee.PerByte(0), PaymentFee.PerByte(2), PaymentFee.Fixed(900)], 1)[0]);
+        var node = new ModelNode(chain)
+        {
+            Seals = true, CountsUnlisted = random.Next(4) > 0, BlockTime = random.Next(2) == 0 ? TimeSpan.FromSeconds(1) : null,
+        };
+
+        // The coins beyond the node's list may be as large as the listed ones, or not worth their fee.
+        var (large, small) = (random.Next(250, 20_000), random.GetItems([2, 300, 20_000], 1)[0]);
+        List<ulong> coins =
+        [
+            .. Enumerable.Range(0, random.Next(900, 1100)).Select(_ => (ulong)random.Next(large, 2 * large)),
+            .. Enumerable.Range(0, random.Next(1500)).Select(_ => (ulong)random.Next(1, small)),
+        ];
+        chain.Fund(_key.Address, coins);
+        var (total, payees) = (coins.Aggregate((sum, coin) => sum + coin), random.GetItems([1, 1, 450], 1)[0]);
+        var amount = ((total + (ulong)random.Next(1 << random.Next(24))) / (ulong)payees) + 1;
+        var order = new WalletOrder(Enumerable.Repeat(new Payee(TestBlocks.Bob, amount), payees)) { Fee = fee };
+        using var wallet = new BloomWallet(node, _key) { Time = time };
+
+        time.Run(async () =>
+        {
+            var missing = (ulong)(await Assert.ThrowsAsync<PaymentException>(() => wallet.Pay("x", order))).MissingAmount!.Value;
+            chain.Fund(_key.Address, missing);
+            Assert.True((await wallet.Pay("x", order)).IsFinal);
+            var fees = (fee.For(0) * 40) + fee.For(110 * (coins.Count + payees)) + 2;   // a part keeps a unit for the next one
+            if (node.CountsUnlisted) Assert.InRange(total + missing - (amount * (ulong)payees), 0ul, (ulong)fees);
+        });
+    }, seeds: 40);
+
     [Fact]
     public async Task The_missing_amount_of_a_begun_table_is_that_of_all_rows_that_are_left()
     {

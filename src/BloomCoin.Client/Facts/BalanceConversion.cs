@@ -28,6 +28,7 @@ internal static class BalanceConversion
             Signers = SignersFacts.Of(funds.Signers?.Signers, funds.Signers?.Height),
             CanSetSigners = funds.CanSetSigners ? true : null,
             PendingSigners = SignersFacts.Of(funds.PendingSigners),
+            Unlisted = funds.Unlisted,
         };
 
         public static AvailableFacts Of(string address, OrderFunds order) => AvailableFacts.Of(address, order.Funds) with

@@ -47,12 +47,14 @@ internal sealed class FundsSum(AddressBalance balance)
             ? Sum(all.Select(output => output.Amount))
             : confirmed - UInt128.Min(confirmed, _spent) + Sum(pending.Available.Select(output => output.Amount));
         var largest = all.OrderByDescending(output => output.Amount).Take(Payment.MaxInputs);
+        var count = hasAll ? all.Count : balance.Outputs + pending.Available.Length;
         return new AvailableFunds(_height, ulong.CreateSaturating(available), balance.Immature, pending.Waiting, [.. largest])
         {
             FeeRate = network.Definition?.FeeRateAt(_height + 1),
             Signers = signers,
             CanSetSigners = network.Rules.HasSigners(_height + 1),
             PendingSigners = pending.Signers,
+            Unlisted = count > Payment.MaxInputs ? count - Payment.MaxInputs : null,
         };
     }
 

@@ -31,6 +31,8 @@ internal sealed class CoinPlanner(CoinList list, CoinWish wish, IReadOnlyList<Sp
         new Purse(coins, Funds.Sum(coins) + (withUnlisted ? UInt128.Max(list.Facts.Available, list.Listed) - list.Listed : 0))
             .For(wish.Key.Keys);
 
+    private JoinCosts Joins => new(_fee, list.Signers.Threshold);
+
     /// <summary>A fixed fee would be due for each of the many small joins.</summary>
     private bool JoinsInParallel => wish.BlockTime <= QuickBlocks && _fee.For(0) == 0 && MayNeedUnlisted(_purse);
 
@@ -62,7 +64,7 @@ internal sealed class CoinPlanner(CoinList list, CoinWish wish, IReadOnlyList<Sp
 
                 // The refusal of a later transaction would name only what is left of the coins.
                 return missing is null ? next : CoinPlan.Lack(Insufficient(
-                    steps.Count == 0 || _order.PaysAll ? lack.Reason : DescribeLack(needed), needed, missing.Value));
+                    steps.Count == 0 || _order.PaysAll ? lack.Reason : DescribeLack(needed), needed, BoundMissing() ?? missing.Value));
             }
 
             foreach (var step in next.Steps) (paid, purse) = (step.Part is null ? paid : paid + 1, purse.After(step.Payment));
@@ -99,7 +101,7 @@ internal sealed class CoinPlanner(CoinList list, CoinWish wish, IReadOnlyList<Sp
     {
         var next = Next(_purse, wish.Parts[0], required);
         if (next.Shortfall is { Missing: { } missing } lack)
-            next = CoinPlan.Lack(Insufficient(lack.Reason, Funds.Sum(wish.Parts[0].Payees), missing));
+            next = CoinPlan.Lack(Insufficient(lack.Reason, Funds.Sum(wish.Parts[0].Payees), BoundMissing() ?? missing));
         if (next is { Steps: [{ Part: not null }] } or { Shortfall: { Obstacle: null } }) return next;
         if (list.Facts.Waiting == 0 || !JoinsInParallel) return next.Shortfall is null ? next : CoinPlan.Lack(Shortfall.Joining);
         var needsMore = _order.PaysAll || Funds.Sum(coins) + list.Facts.Waiting < Funds.Sum(wish.Parts[0].Payees);
@@ -161,6 +163,24 @@ internal sealed class CoinPlanner(CoinList list, CoinWish wish, IReadOnlyList<Sp
     /// <summary>Returns the amounts and the fee of a part that spends only the change of the part before.</summary>
     private UInt128 CostOf(OrderPart part) => TryPay(new Purse(), OrderFor(part, []), out _, out var refusal) ? 0 : refusal.Missing;
 
+    /// <summary>Returns a further coin that pays all parts and joins; null if one transaction will do, whose need is exact.</summary>
+    /// <remarks>That coin changes which coins each transaction spends, so what the failed plan lacks need not be enough.</remarks>
+    private UInt128? BoundMissing()
+    {
+        // The further coin can push the smallest one out of the node's list, and so out of a draft's reach.
+        var (joins, threshold) = (Joins, list.Signers.Threshold);
+        var listed = _purse.Largest.Take(withUnlisted ? Payment.MaxInputs : Payment.MaxInputs - 1).Where(joins.IsUseful).ToList();
+        if (wish.Parts is [var only] && listed.Count + threshold < _purse.MostInputs(OrderFor(only, []).More.Count + 3 + threshold))
+            return null;
+
+        // If the node does not count the unlisted coins, each unit may be one.
+        var unlisted = withUnlisted && list.HasUnlisted ? _purse.Total - Funds.Sum(listed) : 0;
+        var count = list.Facts.Unlisted is { } known ? (ulong)(known + Payment.MaxInputs - listed.Count) : (ulong)unlisted;
+        var needed = wish.Parts.Aggregate(joins.Of((ulong)listed.Count), (sum, part) => sum + CostOf(part));
+        var held = Funds.Sum(listed) + joins.LeftOf(unlisted, count);
+        return UInt128.Max(needed, held + 1) - held;
+    }
+
     private string DescribeLack(UInt128 needed) =>
         $"the balance is {Describe(_purse.Total)}, which is not enough for {Describe(needed)} and the fees";
 
@@ -182,9 +202,10 @@ internal sealed class CoinPlanner(CoinList list, CoinWish wish, IReadOnlyList<Sp
         if (waiting > 0) reason += $"; a further {Describe(waiting)} can be spent after the next block";
         if (!_order.PaysAll && _order.Payees is [var only] && only.Amount <= _purse.Total && waiting == 0)
             reason += "; the amount all pays everything less the fee";
+        var coming = Joins.LeftOf(waiting, Payment.MaxInputs);
         return waiting > 0 && (_order.PaysAll || _purse.Total + waiting >= needed)
             ? new(reason, "too many unconfirmed payments in a row")
-            : new(reason) { Missing = UInt128.Max(missing, (UInt128)waiting + 1) - waiting };
+            : new(reason) { Missing = UInt128.Max(missing, coming + 1) - coming };
     }
 
     private string Describe(UInt128 units) => Amount.Describe(units, list.Network.Symbol);

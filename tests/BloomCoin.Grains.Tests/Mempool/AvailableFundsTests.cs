@@ -77,7 +77,7 @@ public sealed class AvailableFundsTests : IAsyncLifetime
         Assert.Equal(before, left.Available);
         Assert.Equal((Payment.MaxInputs, 1), (left.Outputs.Length, left.Outputs.Count(output => output.IsPending)));
         Assert.Empty(left.Outputs.Select(output => output.Output).Intersect(largest.Select(output => output.Output)));
-        Assert.True(coins.Count > Payment.MaxInputs);
+        Assert.InRange(left.Unlisted!.Value, coins.Count + 1 - (2 * Payment.MaxInputs), coins.Count);
     }
 
     private Task<AvailableFunds> Available(Hash256 address) => _cluster.Grains.GetGrain<ILedgerGrain>(0).GetAvailable(address);
