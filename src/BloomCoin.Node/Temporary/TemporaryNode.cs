@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
@@ -22,6 +23,8 @@ internal sealed class TemporaryNode : IDisposable
 
     /// <summary>Not the default, because a killed test cannot be told from a script that leaves its node to later steps.</summary>
     private const string EndOption = "--end-with-caller";
+
+    private const string FeeOption = "--fee-rate";
 
     /// <summary>What the funded key owns, in units.</summary>
     private const ulong Funds = 1_000_000 * Constants.UnitsPerBloom;
@@ -71,12 +74,12 @@ internal sealed class TemporaryNode : IDisposable
     {
         NodeConfiguration.IgnoreEnvironment();
         if (args.Contains(EndOption)) _watch = _abandonment.Watch(() => _stopRequested.TrySetResult());
-        string[] settings = [.. args.Where(argument => argument is not (Option or EndOption))];
+        var (feeRate, settings) = ReadFeeRate([.. args.Where(argument => argument is not (Option or EndOption))]);
         var given = new ConfigurationBuilder().AddCommandLine([.. settings.Where(argument => argument is not ['-', not '-', ..])]).Build();
         if (FixedSettings.Select(setting => setting.Key).FirstOrDefault(key => given[key] is not null) is { } refused)
             throw new StartupException($"{refused} cannot be set with {Option}, which makes a network of its own and keeps nothing");
 
-        var address = CreateNetwork();
+        var address = CreateNetwork(feeRate);
         var node = await StartOnFreePorts(settings);
         var lifetime = node.Application.Lifetime;
         _stopRequested.Task.ContinueWith(_ => lifetime.StopApplication(), TaskScheduler.Default).Ignore();
@@ -97,8 +100,21 @@ internal sealed class TemporaryNode : IDisposable
 
     private void RequestStop(PosixSignalContext signal) => signal.Cancel |= _stopRequested.TrySetResult();
 
+    /// <summary>Returns the fee rate among some arguments, and the other arguments. Its value follows a blank or an equals sign.</summary>
+    private static (ulong? Rate, string[] Others) ReadFeeRate(string[] args)
+    {
+        string[] words = [.. args.SelectMany(argument => argument.Split('=', 2) is [FeeOption, _] both ? both : [argument])];
+        var at = Array.IndexOf(words, FeeOption);
+        if (at < 0) return (null, words);
+        return at == Array.LastIndexOf(words, FeeOption)
+            && ulong.TryParse(words.ElementAtOrDefault(at + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var rate)
+            && rate <= NetworkDefinition.MaxFeeRate
+                ? (rate, [.. words[..at], .. words[(at + 2)..]])
+                : throw new StartupException($"{FeeOption} takes one whole number of units a byte, 0 to {NetworkDefinition.MaxFeeRate}");
+    }
+
     /// <summary>Writes the definition and the keys, and returns the address of the funded key.</summary>
-    private Hash256 CreateNetwork()
+    private Hash256 CreateNetwork(ulong? feeRate)
     {
         using PrivateKey sealer = PrivateKey.Generate(), funded = PrivateKey.FromSeed(_seed);
         var genesisTime = (uint)TimeProvider.System.GetUtcNow().ToUnixTimeSeconds() - BlockTime;
@@ -108,6 +124,7 @@ internal sealed class TemporaryNode : IDisposable
             HasClaims = true,
             HasSigners = true,
             Reward = 0,
+            FeeRate = feeRate,
             Allocations = [new TransactionOutput(Funds, funded.Address)],
             IdleTime = NetworkDefinition.MaxIdleTime,
         };

@@ -103,6 +103,29 @@ public sealed class TemporaryNodeTests : IDisposable
             Assert.Equal(0, (await Bloom.RunAt((string)JsonNode.Parse(line)!["http"]!, token: null, "tip")).Code);
     }
 
+    [Theory, InlineData("--fee-rate 0", 0), InlineData("--fee-rate=7", 7)]
+    public async Task With_a_fee_rate_an_account_needs_exactly_the_amount_and_that_fee(string option, ulong rate)
+    {
+        await using var process = Start(option.Split(' '));
+        var facts = JsonNode.Parse(await process.Line("{"))!;
+        using PrivateKey funded = PrivateKey.FromSeed(Convert.FromHexString((string)facts["key"]!)), account = PrivateKey.Generate();
+        using var api = new NodeApi(new Uri((string)facts["http"]!));
+        using BloomWallet bank = new(api, funded), wallet = new(api, account);
+        var fee = rate * (Transaction.FixedLength + TransactionInput.Length + (2 * TransactionOutput.Length));
+
+        await bank.Pay("deposit", new Payee(account.Address, 500 + fee), TestContext.Current.CancellationToken);
+        var paid = await wallet.Pay("invoice", new Payee(funded.Address, 500), TestContext.Current.CancellationToken);
+        Assert.Equal(fee, paid.Parts[0].Fee);
+    }
+
+    [Theory, InlineData("--fee-rate"), InlineData("--fee-rate 1000001"), InlineData("--fee-rate=0.5")]
+    [InlineData("--fee-rate=1 --fee-rate=2")]
+    public async Task It_refuses_a_wrong_fee_rate(string option)
+    {
+        await using var process = Start(option.Split(' '));
+        Assert.Equal((2, "--fee-rate takes one whole number of units a byte, 0 to 1000000"), await process.ExitAndLines());
+    }
+
     [Fact]
     public async Task It_refuses_a_setting_with_which_it_would_keep_something()
     {
