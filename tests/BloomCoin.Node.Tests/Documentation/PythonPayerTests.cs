@@ -1,4 +1,5 @@
 using System.Runtime.Versioning;
+using System.Text.Json.Nodes;
 using BloomCoin.Api;
 using BloomCoin.Chain;
 using BloomCoin.Keys;
@@ -48,6 +49,63 @@ public sealed class PythonPayerTests(ShopNode shop) : IAsyncLifetime
         Assert.Equal((1, "two is cancelled"), await Pay("two"));
         Assert.Equal(1, await shop.BalanceOf(_payee.Address));
         Assert.Equal("my.key", Assert.Single(_folder.GetFiles()).Name);
+    }
+
+    [Fact, Trait("Needs", "Time")]
+    public async Task A_payment_with_a_reference_has_the_fee_of_its_length_and_is_the_same_order_for_the_library()
+    {
+        await using var node = ChildProcess.Start("BloomCoin.Node", ["--temporary", "--fee-rate=7"]);
+        var facts = JsonNode.Parse(await node.Line("{"))!;
+        var url = new Uri((string)facts["http"]!);
+        File.Copy((string)facts["keyFile"]!, Path.Combine(_folder.FullName, "my.key"), overwrite: true);
+        using var key = KeyFile.Read((string)facts["keyFile"]!).Key!;
+        using var api = new Wallet.NodeApi(url);
+        using var wallet = new Wallet.BloomWallet(api, key);
+        foreach (var (number, reference) in ((string[])["INV-42 & Müller+Söhne", new('é', 16), new('é', 64)]).Index())
+        {
+            var (id, payee) = ($"order-{number}", new Payee(_payee.Address, Coin, reference));
+            string[] order = [id, $"{payee.Address}", $"{Coin}"];
+            var (code, lines) = await PythonPayer.Run(url, _folder.FullName, [.. order, reference]);
+            Assert.True(code == 0, lines);
+            Assert.Equal((1, $"{id} has a payment with another order"), await PythonPayer.Run(url, _folder.FullName, order));
+
+            var paid = await wallet.Pay(id, payee);
+            Assert.Equal((true, 7 * (ulong)paid.Parts[0].Transaction.Bytes.Length), (paid.IsRepeated, paid.Parts[0].Fee));
+            Assert.Equal([payee], (await wallet.FindOrder(id)).Paid);
+        }
+    }
+
+    [Fact]
+    public async Task A_typed_address_needs_its_letters_unless_the_id_has_begun()
+    {
+        var (plain, lettered) = ($"{_payee.Address}", AddressText.Format(_payee.Address));
+        var single = plain == lettered ? plain.ToUpperInvariant() : plain;
+        var refusal = $"nothing was paid: {single} lacks the letters that check it: get the address from its owner again";
+        Assert.Equal((1, refusal), await Type(single));
+        var paid = await Type(lettered);
+        Assert.Equal((0, paid), (paid.Code, await Type(single)));
+
+        Task<(int Code, string Lines)> Type(string address) =>
+            PythonPayer.Run(Browser.At(shop.Node), _folder.FullName, ["one", address, "1"], isTyped: true);
+    }
+
+    [Fact]
+    public async Task A_wrong_reference_or_node_is_refused_and_the_node_can_be_a_host_with_a_port()
+    {
+        await Refuses("nothing was paid: the reference has 129 bytes", [new string('x', 129)]);
+        await Refuses("nothing was paid: the reference has control characters", ["two\nlines"]);
+        await Refuses("without blanks around it", ["INV-42 "]);
+        await Refuses("as one argument", ["INV", "42"]);
+        await Refuses("BLOOM_NODE must be", [], At($"ftp://{Browser.At(shop.Node).Authority}"));
+        Assert.Equal((0, "one is cancelled"), await Run(["one", "cancel"], At(Browser.At(shop.Node).Authority)));
+
+        static string At(string node) => $"import os; os.environ['BLOOM_NODE'] = '{node}'\n";
+
+        async Task Refuses(string reason, string[] reference, string before = "")
+        {
+            var (code, lines) = await Run(["one", $"{_payee.Address}", "1", .. reference], before);
+            Assert.True(code == 1 && lines.Contains(reason, StringComparison.Ordinal), lines);
+        }
     }
 
     [Theory, InlineData(false), InlineData(true)]
@@ -124,16 +182,18 @@ internal static class PythonPayer
 {
     /// <param name="node">The address of the node.</param>
     /// <param name="folder">The folder with my.key.</param>
-    /// <param name="arguments">The id, the payee and the amount in units.</param>
+    /// <param name="arguments">The id, the payee, the amount in units, and perhaps a reference.</param>
     /// <param name="before">Python that runs first.</param>
     /// <param name="token">The token for the node.</param>
+    /// <param name="isTyped">Whether a person has given the address, which then needs its check letters.</param>
     public static async Task<(int Code, string Lines)> Run(
-        Uri node, string folder, string[] arguments, string before = "", string token = "")
+        Uri node, string folder, string[] arguments, string before = "", string token = "", bool isTyped = false)
     {
-        var program = (await File.ReadAllTextAsync(RepositoryFile.Path("docs", "samples", "pay.py")))
-            .Replace("127.0.0.1:8080", node.Authority, StringComparison.Ordinal);
+        if (!isTyped) arguments = ["--unchecked", .. arguments];
+        var program = await File.ReadAllTextAsync(RepositoryFile.Path("docs", "samples", "pay.py"));
         await using var python = ChildProcess.StartCommand(
-            "payer", ["python3", "-c", before + program, .. arguments], folder, [("BLOOM_TOKEN", token), ("BLOOM_GENESIS", "")]);
+            "payer", ["python3", "-c", before + program, .. arguments], folder,
+            [("BLOOM_NODE", $"{node}"), ("BLOOM_TOKEN", token), ("BLOOM_GENESIS", "")]);
         var (code, lines) = await python.ExitAndLines();
         if (lines.Contains("No module named 'cryptography'", StringComparison.Ordinal))
             Assert.Skip(MissingTool.SkipReason("Python's package cryptography is not installed"));
