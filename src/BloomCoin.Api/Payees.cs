@@ -6,14 +6,19 @@ namespace BloomCoin.Api;
 /// <param name="Address">The address to pay.</param>
 /// <param name="Amount">The amount; null if the payer chooses it.</param>
 /// <param name="Reference">What the payment is for; null if nobody has said it.</param>
-/// <param name="Link">The payment link (spec/payments 3). It names the network of the node.</param>
+/// <param name="Link">The payment link (spec/payments 3), with the node's network, and the address as it was given.</param>
 /// <param name="Outputs">The outputs with which a transaction pays it, those that hold the reference included; null without an amount.</param>
 public sealed record PaymentRequestFacts(
     [property: JsonPropertyName("address")] string Address,
     [property: JsonPropertyName("amount")] ulong? Amount,
     [property: JsonPropertyName("reference")] string? Reference,
     [property: JsonPropertyName("link")] string Link,
-    [property: JsonPropertyName("outputs")] IReadOnlyList<OutputFacts>? Outputs) : ApiRecord;
+    [property: JsonPropertyName("outputs")] IReadOnlyList<OutputFacts>? Outputs) : ApiRecord
+{
+    /// <summary>Whether the address came with its check letters. If a person has given it, pay only then.</summary>
+    [JsonPropertyName("checked")]
+    public bool Checked { get; init; }
+}
 
 /// <summary>A table of payees to read, such as copied cells of a spreadsheet.</summary>
 /// <param name="Table">The rows, with the columns address, amount and reference. A row names them, or they have this order.</param>
@@ -72,4 +77,8 @@ public sealed record PayeeFacts(
     /// <summary>The ignored cells of its row, such as a name, shortened; null if there are none. No payment contains them.</summary>
     [JsonPropertyName("note")]
     public string? Note { get; init; }
+
+    /// <summary>Whether the table has the address with its check letters. If a person has written the table, pay only then.</summary>
+    [JsonPropertyName("checked")]
+    public bool Checked { get; init; }
 }

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 
@@ -9,6 +10,10 @@ namespace BloomCoin.Chain;
 /// </summary>
 public static class AddressText
 {
+    /// <summary>What to do about a refused payee. Correcting the letters by hand could make a wrong address pass.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public const string Advice = "get the address from its owner again";
+
     /// <summary>Returns the 64 digits, with letters that carry the check.</summary>
     public static string Format(Hash256 address) => string.Create(2 * Hash256.Length, address, (text, one) =>
     {
@@ -31,7 +36,7 @@ public static class AddressText
     {
         fault = !Hash256.TryParse(text, out address) ? "is not an address of 64 hexadecimal digits"
             : text.ContainsAnyInRange('a', 'f') && text.ContainsAnyInRange('A', 'F') && !text.SequenceEqual(Format(address))
-                ? "is mistyped: its upper and lower case letters do not belong to its digits"
+                ? $"is mistyped: its upper and lower case letters do not belong to its digits; {Advice}"
             : null;
         return fault is null;
     }
@@ -43,7 +48,8 @@ public static class AddressText
     public static bool TryParsePayee(ReadOnlySpan<char> text, out Hash256 address, [NotNullWhen(false)] out string? fault)
     {
         if (!TryParse(text, out address, out fault)) return false;
-        if (Ed25519Point.FindFault(address) is { } reason) fault = $"is nobody's address: it is mistyped, or the hash of something else ({reason})";
+        if (Ed25519Point.FindFault(address) is { } reason)
+            fault = $"is nobody's address: it is mistyped, or the hash of something else ({reason}); {Advice}";
         return fault is null;
     }
 }

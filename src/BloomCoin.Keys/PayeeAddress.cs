@@ -16,7 +16,8 @@ internal static partial class PayeeAddress
     public static bool TryParse(ReadOnlySpan<char> text, out Hash256 address, [NotNullWhen(false)] out string? fault)
     {
         if (!AddressText.TryParse(text, out address, out fault)) return false;
-        if (IsValidPoint(address.ToArray()) != 1) fault = "is nobody's address: it is mistyped, or the hash of something else";
+        if (IsValidPoint(address.ToArray()) != 1)
+            fault = $"is nobody's address: it is mistyped, or the hash of something else; {AddressText.Advice}";
         return fault is null;
     }
 

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Text.RegularExpressions;
 using System.Text.Unicode;
@@ -38,25 +39,42 @@ public sealed partial record PaymentRequest(Hash256 Address)
         ? null
         : $"the payment link is for the network {wanted}, and this node is on {name}, {genesis[..8]}";
 
-    /// <summary>Reads an address, a link, or the address of a wallet page that opens a link.</summary>
+    /// <summary>
+    /// Reads what a person has typed or copied: an address, a link, or the address of a wallet page that opens a link. The address must
+    /// have its check letters, as <see cref="AddressText.Format"/> writes them, so that a mistyped one is not paid.
+    /// </summary>
+    /// <param name="text">The text.</param>
+    /// <param name="request">The request.</param>
+    /// <param name="fault">What is wrong, as the end of a sentence that begins with the text.</param>
+    public static bool TryParseChecked(
+        string text, [NotNullWhen(true)] out PaymentRequest? request, [NotNullWhen(false)] out string? fault)
+    {
+        if (!TryParse(text, out request, out fault)) return false;
+        if (UncheckedAddress.In(text) is null) return true;
+        (request, fault) = (null, UncheckedAddress.Fault);
+        return false;
+    }
+
+    /// <summary>
+    /// Reads what a program has written. Unlike <see cref="TryParseChecked"/>, it accepts an address in one case, in which one of 16 typing
+    /// mistakes goes unnoticed.
+    /// </summary>
     /// <param name="text">The text.</param>
     /// <param name="request">The request.</param>
     /// <param name="fault">What is wrong, as the end of a sentence that begins with the text.</param>
     public static bool TryParse(string text, [NotNullWhen(true)] out PaymentRequest? request, [NotNullWhen(false)] out string? fault)
     {
         request = null;
-        if (text.StartsWith("http", StringComparison.OrdinalIgnoreCase) && text.IndexOf('#', StringComparison.Ordinal) is > 0 and var end) text = text[(end + 1)..];
-        var isLink = text.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase);
-        var parts = (isLink ? text[Scheme.Length..] : text).Split('?', isLink ? 2 : 1);
-        if (!PayeeAddress.TryParse(parts[0], out var address, out fault))
+        var (digits, query) = Split(text);
+        if (!PayeeAddress.TryParse(digits, out var address, out fault))
         {
-            if (isLink) fault = $"names nobody to pay: {parts[0]} {fault}";
+            if (query is not null) fault = $"names nobody to pay: {digits} {fault}";
             return false;
         }
 
         var read = new PaymentRequest(address);
         var names = new HashSet<string>(StringComparer.Ordinal);
-        foreach (var parameter in parts.Length < 2 ? [] : parts[1].Split('&', StringSplitOptions.RemoveEmptyEntries))
+        foreach (var parameter in query?.Split('&', StringSplitOptions.RemoveEmptyEntries) ?? [])
         {
             var (name, value) = parameter.Split('=', 2) is [var first, var second] ? (Uri.UnescapeDataString(first), Uri.UnescapeDataString(second)) : (Uri.UnescapeDataString(parameter), "");
             fault = !names.Add(name) ? $"has {name} twice"
@@ -95,13 +113,28 @@ public sealed partial record PaymentRequest(Hash256 Address)
     /// <summary>
     /// Returns the link. The amount comes last: a shell cuts a link without quotes at &amp;, and nobody can pay what is left.
     /// </summary>
-    public override string ToString()
+    public override string ToString() => ToLink(typed: null);
+
+    /// <summary>Returns the link for an address that somebody has given.</summary>
+    /// <param name="typed">The address if it came without check letters. The link then has none either.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public string ToLink(UncheckedAddress? typed)
     {
         var parameters = new List<string>();
         if (Reference is not null) parameters.Add($"reference={Uri.EscapeDataString(Reference)}");
         if (Network is not null) parameters.Add($"network={Network}");
         if (Amount is { } amount) parameters.Add($"amount={Keys.Amount.Format(amount).TrimEnd('0').TrimEnd('.')}");
-        return $"{Scheme}{AddressText.Format(Address)}{(parameters.Count > 0 ? "?" : "")}{string.Join('&', parameters)}";
+        return $"{Scheme}{typed?.Text ?? AddressText.Format(Address)}{(parameters.Count > 0 ? "?" : "")}{string.Join('&', parameters)}";
+    }
+
+    /// <summary>Returns what stands for the address in a text, and the parameters of a link; null if the text is no link.</summary>
+    internal static (string Digits, string? Query) Split(string text)
+    {
+        if (text.StartsWith("http", StringComparison.OrdinalIgnoreCase) && text.IndexOf('#', StringComparison.Ordinal) is > 0 and var end)
+            text = text[(end + 1)..];
+        if (!text.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase)) return (text, null);
+        var parts = text[Scheme.Length..].Split('?', 2);
+        return (parts[0], parts.Length < 2 ? "" : parts[1]);
     }
 
     /// <summary>Reads a parameter of a link, and returns what is wrong with it.</summary>

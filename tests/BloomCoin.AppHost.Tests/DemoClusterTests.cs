@@ -5,6 +5,7 @@ using Aspire.Hosting;
 using Aspire.Hosting.ApplicationModel;
 using Aspire.Hosting.Testing;
 using BloomCoin.Abstractions;
+using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Keys;
 using Microsoft.Extensions.DependencyInjection;
@@ -108,7 +109,8 @@ public sealed class DemoClusterTests : IDisposable
     {
         using var payee = PrivateKey.Generate();
         await using var bloom = ChildProcess.StartCommand(
-            "bloom", ["dotnet", BuiltProgram.Of("Cli", "bloom"), "pay", "demo/treasury.key", $"{payee.Address}", "1.5", "--wait"],
+            "bloom",
+            ["dotnet", BuiltProgram.Of("Cli", "bloom"), "pay", "demo/treasury.key", AddressText.Format(payee.Address), "1.5", "--wait"],
             $"{_folder}/apphost{_port}", [("BLOOM_NODE", Gateway)]);
         Assert.Matches(@"final +yes", (await bloom.ExitAndLines()).Lines);
     }

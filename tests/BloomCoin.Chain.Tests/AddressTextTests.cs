@@ -38,7 +38,7 @@ public sealed class AddressTextTests
     public void The_message_says_which_check_failed(string typed, string expected)
     {
         Assert.False(AddressText.TryParsePayee(typed, out _, out var fault));
-        Assert.Equal(expected, fault);
+        Assert.StartsWith(expected, fault, StringComparison.Ordinal);
     }
 
     [Fact]   // half of all numbers are no point of the curve, and seven eighths of the points lie outside the subgroup

@@ -25,7 +25,7 @@ public sealed class NativeFileTests : IDisposable
         Assert.Contains(TestBlocks.Chain(4)[2].Hash.ToString(), await Bloom("block", "2", "--node", server.Address), StringComparison.Ordinal);
 
         // Tables and links call libsodium from another assembly than keys do, and an encrypted key needs the library for PKCS #8.
-        Assert.StartsWith("bloom:", await Bloom("request", $"{TestBlocks.Bob}", "--node", server.Address), StringComparison.Ordinal);
+        Assert.StartsWith("bloom:", await Bloom("request", TestApp.Bob, "--node", server.Address), StringComparison.Ordinal);
         const string Encrypted =
             "echo secret | ./bloom keygen a.key --password >made && sed -i /^address/d a.key && echo secret | ./bloom address a.key";
         var opened = await DotNet.RunProgram("bash", _folder.FullName, "-c", Encrypted);

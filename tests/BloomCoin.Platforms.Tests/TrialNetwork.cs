@@ -58,7 +58,7 @@ internal sealed class TrialNetwork : IAsyncDisposable
     public async Task<string> Pay(Platform platform, string address)
     {
         const int MostAttempts = 5;
-        var (payee, order) = ($"{NetworkDefinition.Devnet.Sealers[0]}", $"order-{++_orders}");
+        var (payee, order) = (AddressText.Format(NetworkDefinition.Devnet.Sealers[0]), $"order-{++_orders}");
         string[] pay = ["--node", address, "pay", "shop/treasury.key", payee, "1.5", "--id", order, "--wait"];
 
         // One emulated attempt can take longer than Eventually waits for all.

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using BloomCoin.Chain;
 using BloomCoin.Keys;
+using BloomCoin.Testing;
 
 namespace BloomCoin.Web.Tests;
 
@@ -18,7 +19,7 @@ public sealed class PayeeRoutesTests
     public async Task A_link_is_made_read_and_turned_into_outputs()
     {
         using var web = await WebServer.Start();
-        var made = await Read(web, $"to={Payee}&amount=12.50&reference=INV-42");
+        var made = await Read(web, $"to={AddressText.Format(Hash256.Parse(Payee))}&amount=12.50&reference=INV-42");
         Assert.Equal(Link, made["link"]!.GetValue<string>());
         foreach (var link in (string[])[Link, $"https://coins.example.org/wallet#{Link}"])
         {
@@ -30,6 +31,24 @@ public sealed class PayeeRoutesTests
         Assert.True(PaymentReference.TryWrite("INV-42", out var text, out _));
         Assert.Equal(text[0].Address.ToString(), made["outputs"]![1]!["address"]!.GetValue<string>());
         Assert.Null((await Read(web, $"to={Payee}"))["outputs"]);   // the payer chooses the amount
+    }
+
+    [Fact]
+    public async Task Only_an_address_with_its_letters_counts_as_checked_and_no_other_gets_letters()
+    {
+        using var web = await WebServer.Start();
+        var right = AddressText.Format(Hash256.Parse(Payee));
+        var inOneCase = TypingMistakes.Of(Hash256.Parse(Payee), count: 30, seed: 1).Where(typed => AddressText.TryParse(typed, out _, out _));
+        foreach (var typed in inOneCase.Append(Payee).Append(right))
+        {
+            foreach (var text in (string[])[typed, $"bloom:{typed}"])
+            {
+                var (request, row) = (await Read(web, $"to={text}"), (await Post(web, $"{text},1"))["payees"]![0]!);
+                Assert.Equal((typed == right, typed == right), ((bool)request["checked"]!, (bool)row["checked"]!));
+                Assert.Equal($"bloom:{typed}?network={Network}", (string?)request["link"]);
+                Assert.Equal(typed == right, PaymentRequest.TryParseChecked(text, out _, out _));
+            }
+        }
     }
 
     [Theory]
@@ -66,7 +85,9 @@ public sealed class PayeeRoutesTests
     {
         using var web = await WebServer.Start();
         var read = await Post(web, $"Wages\nrecipient\tamount\treference\tmemo\n{Payee}\t1,50 BLOOM\tINV-1\tthanks");
-        Assert.Equal($$"""[{"address":"{{Payee}}","amount":150000000,"reference":"INV-1","note":"thanks"}]""", read["payees"]!.ToJsonString());
+        Assert.Equal(
+            $$"""[{"address":"{{Payee}}","amount":150000000,"reference":"INV-1","note":"thanks","checked":false}]""",
+            read["payees"]!.ToJsonString());
         Assert.StartsWith("addresses from the column \"recipient\"", read["columns"]!.GetValue<string>(), StringComparison.Ordinal);
         Assert.Equal(["line 1: Wages", "the column \"memo\""], read["ignored"]!.AsArray().Select(part => part!.GetValue<string>()));
     }

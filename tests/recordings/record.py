@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import Any
 
 HERE, FIRST_PORT, TOKEN, COIN = Path(__file__).resolve().parent, 24800, "a token for recordings", 10 ** 8
-PAYEE = "5914d7dd76d26e99bc263bc9fa339db314efd7b21db8913d218bbe78e393f4b4"
+PAYEE = "5914D7dd76D26e99bc263BC9fA339dB314EfD7B21DB8913d218bBe78e393F4B4"
 
 
 class Network:
@@ -122,8 +122,8 @@ def use(network: Network) -> None:
     for name in ("reserve", "first", "second", "employer"):
         bloom(f"keygen {name}.key")
     reserve, employer = network.address("reserve.key"), network.address("employer.key")
-    for address in (reserve, employer):
-        bloom(f"pay treasury.key {address} 10")
+    for key in ("reserve.key", "employer.key"):
+        bloom(f"pay treasury.key {key} 10")
 
     # Changes of signers: the first is made, and two rivals have the second number.
     changes = {"made": "first.key second.key --threshold 2", "next": "second.key --threshold 1", "rival": "first.key --threshold 1"}
@@ -146,7 +146,7 @@ def use(network: Network) -> None:
     bloom(f"pay {employer} --file table.csv --id wages --yes --draft rest.json")
     for command in (f"sign rest.json employer.key {signing}", "submit rest.json", "pay employer.key --file table.csv --id wages --yes"):
         later(command)
-    network.afterwards[f"addresses/{PAYEE}"] = {"total": 2 * COIN + 103 * COIN // 100}
+    network.afterwards[f"addresses/{PAYEE.lower()}"] = {"total": 2 * COIN + 103 * COIN // 100}
 
 
 def is_settled(network: Network) -> bool:
@@ -172,7 +172,7 @@ def record(network: Network) -> dict[str, Any]:
     network.wait("both nodes have the payment", lambda: network.ask(2, "mempool")["transactions"])
     for command in (*payments, "verify final.receipt network.json"):
         network.later(command)
-    addresses = [PAYEE, *map(network.address, sorted(key.name for key in network.folder.glob("*.key")))]
+    addresses = [PAYEE.lower(), *map(network.address, sorted(key.name for key in network.folder.glob("*.key")))]
     answers = {store: read_answers(partial(network.ask, number), addresses) for number, store in ((1, "data"), (2, "dump"))}
     ids = {number: network.read_id(number) for number in network.nodes}
     bloom("backup backup")

@@ -34,6 +34,9 @@ public sealed record CommandContext(ITransferView View, TextWriter Output, TextW
     /// <summary>The symbol of the coins on the node's network. Each answer of the node sets it.</summary>
     public string Symbol { get; set; } = NetworkDefinition.DefaultSymbol;
 
+    /// <summary>The addresses that the user has given without check letters, with their text.</summary>
+    internal Dictionary<Hash256, string> Typed { get; } = [];
+
     /// <summary>Reads a line from the keyboard without showing it, and ends the line on the screen; null if the input is redirected.</summary>
     public Func<string>? ReadHidden { get; init; }
 
@@ -78,7 +81,7 @@ public sealed record CommandContext(ITransferView View, TextWriter Output, TextW
     {
         try
         {
-            asText(new FactSheet(Output, Screen) { Symbol = Symbol });
+            asText(new FactSheet(Output, Screen) { Symbol = Symbol, Typed = Typed });
             Output.Flush();
             return ExitCode.Done;
         }
@@ -111,7 +114,7 @@ public sealed record CommandContext(ITransferView View, TextWriter Output, TextW
     public int Show<T>(T facts, JsonTypeInfo<T> json, bool asJson, Action<T, FactSheet> asText)
     {
         if (asJson) Output.WriteLine(JsonSerializer.Serialize(facts, json));
-        else asText(facts, new FactSheet(Output, Screen) { Symbol = Symbol });
+        else asText(facts, new FactSheet(Output, Screen) { Symbol = Symbol, Typed = Typed });
         return ExitCode.Done;
     }
 }

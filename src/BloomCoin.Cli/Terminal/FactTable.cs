@@ -92,6 +92,9 @@ public sealed class FactSheet(TextWriter output, IAnsiConsole? screen = null)
     /// <summary>The symbol of the network's coins.</summary>
     public string Symbol { get; init; } = NetworkDefinition.DefaultSymbol;
 
+    /// <summary>The addresses that the user has given without check letters, with their text.</summary>
+    public IReadOnlyDictionary<Hash256, string>? Typed { get; init; }
+
     /// <summary>Whether the output is a terminal. Redirected output keeps the lines that programs read.</summary>
     public bool IsForPeople => screen is not null;
 
@@ -103,8 +106,14 @@ public sealed class FactSheet(TextWriter output, IAnsiConsole? screen = null)
     /// <summary>Writes a value, formatted with the invariant culture.</summary>
     public void Add(string name, FormattableString value) => Add(name, value.ToString(CultureInfo.InvariantCulture));
 
-    /// <summary>Formats an address: with letters that carry a check for people, and in lower case if the output is redirected.</summary>
-    public string Address(Hash256 address) => screen is null ? address.ToString() : AddressText.Format(address);
+    /// <summary>Formats an address: with check letters for people, and in lower case if the output is redirected.</summary>
+    public string Address(Hash256 address) => screen is null && Typed?.ContainsKey(address) != true ? $"{address}" : HandOut(address);
+
+    /// <summary>
+    /// Formats an address that somebody will pay: with check letters, also into a pipe. One that the user has given without them stays so,
+    /// because letters would make a typing mistake pass every later check.
+    /// </summary>
+    public string HandOut(Hash256 address) => Typed?.GetValueOrDefault(address) ?? AddressText.Format(address);
 
     /// <summary>Formats an address from an answer of the node.</summary>
     [return: NotNullIfNotNull(nameof(address))]

@@ -32,6 +32,9 @@ public sealed record PayeeFile(IReadOnlyList<Payee> Payees, IReadOnlyList<string
     /// <summary>For each payee, the ignored cells of its row, such as a name, shortened; null if there are none.</summary>
     public IReadOnlyList<string?> Notes { get; init; } = [];
 
+    /// <summary>The payees' addresses that lack their check letters. Pay them only if a program has written the table.</summary>
+    public IReadOnlyList<UncheckedAddress> Unchecked { get; init; } = [];
+
     /// <summary>
     /// Those of the <see cref="Faults"/> that a <see cref="ColumnChoice"/> settles, such as two columns of addresses. Beside them,
     /// <see cref="Payees"/> is only one of the possible readings.

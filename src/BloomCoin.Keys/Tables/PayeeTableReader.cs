@@ -104,6 +104,7 @@ internal sealed partial class PayeeTableReader
             Columns = columns,
             Ignored = ignored,
             Notes = read.ConvertAll(NoteOf),
+            Unchecked = [.. read.Select(FindUnchecked).OfType<UncheckedAddress>()],
             Ambiguities = ambiguities,
         };
     }
@@ -115,6 +116,9 @@ internal sealed partial class PayeeTableReader
 
     /// <summary>Returns whether a row is a line of backticks, as chats and Markdown put around a whole table.</summary>
     private static bool IsFence(TableRow row) => row.Cells is [var only] && Fence().IsMatch(only.Text);
+
+    private UncheckedAddress? FindUnchecked(TableRow row) =>
+        UncheckedAddress.In(row[_columns.Address]) is { } plain ? plain with { Line = row.Line } : null;
 
     private string? NoteOf(TableRow row)
     {

@@ -20,7 +20,8 @@ internal static class PayeeRoutes
     public static void Map(IEndpointRouteBuilder api)
     {
         api.MapGet("/payment-request", GetRequest).WithName("getPaymentRequest").WithSummary("Reads or makes a payment link").WithTags("Payments")
-            .WithDescription("Refuses what the payer cannot mean: a mistyped address, a link for another network, or an amount that contradicts the link.")
+            .WithDescription("Refuses what the payer cannot mean: a mistyped address, a link for another network, or an amount that "
+                + "contradicts the link. An address in one case can hide a mistake: `checked` is then false, and `link` keeps that case.")
             .AsShort();
         api.MapGet("/payment-request/qr", DrawCode).WithName("getPaymentCode").WithSummary("Draws the QR code of a payment link").WithTags("Payments")
             .ForPayments()
@@ -54,7 +55,11 @@ internal static class PayeeRoutes
         if ((fault ?? whole.FindFault()) is { } reason) return Problem.Malformed(reason);
 
         var outputs = whole.Amount is { } sum ? Convert(new Payee(whole.Address, sum, whole.Reference).ToOutputs()) : null;
-        return TypedResults.Ok(new PaymentRequestFacts(whole.Address.ToString(), whole.Amount, whole.Reference, whole.ToString(), outputs));
+        var plain = UncheckedAddress.In(to.Trim());
+        return TypedResults.Ok(new PaymentRequestFacts($"{whole.Address}", whole.Amount, whole.Reference, whole.ToLink(plain), outputs)
+        {
+            Checked = plain is null,
+        });
     }
 
     private static Results<ContentHttpResult, ProblemHttpResult> DrawCode(
@@ -86,10 +91,14 @@ internal static class PayeeRoutes
         string[] faults = [.. file.Faults, .. stranger is null ? Array.Empty<string>() : [stranger]];
         var outputs = faults.Length > 0 ? [] : Convert(file.Payees.SelectMany(payee => payee.ToOutputs()));
         var amount = file.Payees.Aggregate(0ul, (sum, payee) => sum + payee.Amount);
+        var plain = file.Unchecked.Select(one => one.Address).ToHashSet();
         return new PayeesFacts(file.Payees.Count, amount, outputs, faults, file.Repeated)
         {
-            Payees = [.. file.Payees.Select((payee, at) =>
-                new PayeeFacts(payee.Address.ToString(), payee.Amount, payee.Reference) { Note = file.Notes[at] })],
+            Payees = [.. file.Payees.Select((payee, at) => new PayeeFacts(payee.Address.ToString(), payee.Amount, payee.Reference)
+            {
+                Note = file.Notes[at],
+                Checked = !plain.Contains(payee.Address),
+            })],
             Columns = file.Columns,
             Ignored = file.Ignored,
         };

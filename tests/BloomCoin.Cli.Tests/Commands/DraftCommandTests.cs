@@ -65,7 +65,7 @@ public sealed class DraftCommandTests : IDisposable
     [Fact]
     public async Task A_signer_is_shown_the_remarks_and_what_a_network_without_votes_leaves_unchecked()
     {
-        Assert.Equal(0, await _app.Run("pay", Key, $"{TestBlocks.Bob}", "1", "--id", "\u0412ANK-1", "--draft", Draft));
+        Assert.Equal(0, await _app.Run("pay", Key, TestApp.Bob, "1", "--id", "\u0412ANK-1", "--draft", Draft));
         using var signer = new TestApp(node: null);
         Assert.Equal(0, await signer.Run("sign", Draft, "--network", "devnet"));
         Assert.EndsWith(@"\u0412ANK-1", signer.Fact("warning"), StringComparison.Ordinal);
@@ -93,7 +93,7 @@ public sealed class DraftCommandTests : IDisposable
         Assert.Contains("does not let an address change its signers", _app.Error, StringComparison.Ordinal);   // both keys were opened
     }
 
-    private Task<int> Write(string amount) => _app.Run("pay", Key, $"{TestBlocks.Bob}", amount, "--id", "one", "--draft", Draft);
+    private Task<int> Write(string amount) => _app.Run("pay", Key, TestApp.Bob, amount, "--id", "one", "--draft", Draft);
 
     private Task<int> Sign(params string[] keys) => _app.Run(["sign", Draft, .. keys, "--network", "devnet", "--yes"]);
 }

@@ -19,7 +19,7 @@ public sealed class KeygenCommandTests : IDisposable
         Assert.Equal(0, await _app.Run("keygen", _app.PathOf("my.key")));
         var (key, fault) = KeyFile.Read(_app.PathOf("my.key"));
         Assert.Null(fault);
-        using (key) Assert.Equal((key!.Address.ToString(), _app.PathOf("my.key")), (_app.Fact("address"), _app.Fact("file")));
+        using (key) Assert.Equal((AddressText.Format(key!.Address), _app.PathOf("my.key")), (_app.Fact("address"), _app.Fact("file")));
         Assert.DoesNotContain("seed", _app.Output, StringComparison.Ordinal);
     }
 
@@ -30,7 +30,7 @@ public sealed class KeygenCommandTests : IDisposable
         Assert.Equal(0, await _app.Run("keygen", _app.PathOf("my.key"), "--password"));
         var (key, fault) = KeyFile.Read(_app.PathOf("my.key"), () => "secret");
         Assert.Null(fault);
-        using (key) Assert.Equal(key!.Address.ToString(), _app.Fact("address"));
+        using (key) Assert.Equal(AddressText.Format(key!.Address), _app.Fact("address"));
 
         Assert.Equal(2, await _app.Run("keygen", _app.PathOf("other.key"), "--password"));   // there is no other line
         Assert.Equal($"bloom: the password is empty{Environment.NewLine}", _app.Error);
@@ -48,7 +48,7 @@ public sealed class KeygenCommandTests : IDisposable
 
         using var read = KeyFile.Read(copy, () => "new").Key;
         Assert.Equal((key.Address, key.PublicKey), (read!.Address, read.PublicKey));
-        Assert.Equal(($"{key.Address}", $"{key.PublicKey}"), (_app.Fact("address"), _app.Fact("key")));
+        Assert.Equal((AddressText.Format(key.Address), AddressText.Format(key.PublicKey)), (_app.Fact("address"), _app.Fact("key")));
     }
 
     [Fact]
@@ -72,7 +72,7 @@ public sealed class KeygenCommandTests : IDisposable
         {
             using var app = new TestApp(new FakeNode([.. TestBlocks.Chain(1).Select(block => block.Bytes.ToArray())]));
             Assert.Equal(0, await app.Run(command, _app.PathOf("my.key"), "--json"));
-            Assert.Equal((string?)made["address"], (string?)JsonNode.Parse(app.Output)!["address"]);
+            Assert.Equal((string?)made["address"], (string?)JsonNode.Parse(app.Output)!["address"], ignoreCase: true);
         }
     }
 
@@ -90,7 +90,7 @@ public sealed class KeygenCommandTests : IDisposable
         _app.Input = new StringReader("secret\n");
         Assert.Equal(0, await _app.Run("address", path));
         using var key = PrivateKey.FromSeed(seed);
-        Assert.Equal($"{key.Address}", _app.Fact("address"));
+        Assert.Equal(AddressText.Format(key.Address), _app.Fact("address"));
     }
 
     [Fact]

@@ -62,9 +62,9 @@ public sealed class NetworkCommandTests : IDisposable
     [Fact]
     public async Task Coins_can_belong_to_others_who_are_named_or_in_a_table()
     {
-        var payees = _app.FileWith(System.Text.Encoding.UTF8.GetBytes($"address;amount;reference\n{TestBlocks.Alice};1,25;Alice\n{TestBlocks.Bob};2;Bob\n"));
+        var payees = _app.FileWith(System.Text.Encoding.UTF8.GetBytes($"address;amount;reference\n{TestApp.Alice};1,25;Alice\n{TestApp.Bob};2;Bob\n"));
         Assert.Equal(0, await _app.Run(
-            "network", "new", Folder, "--sealers", "1", "--allocate", $"{TestBlocks.Bob}=7", "--allocate", payees, "--reward", "2.5", "--idle-time", "1m", "--symbol", "SHOP"));
+            "network", "new", Folder, "--sealers", "1", "--allocate", $"{TestApp.Bob}=7", "--allocate", payees, "--reward", "2.5", "--idle-time", "1m", "--symbol", "SHOP"));
         var network = NetworkDefinition.Parse(await File.ReadAllBytesAsync(Path.Combine(Folder, "network.json")));
         Assert.Equal((250_000_000ul, 60u, "SHOP"), (network.Reward, network.IdleTime, network.Symbol));
         Assert.Equal([new(700_000_000, TestBlocks.Bob), new(125_000_000, TestBlocks.Alice), new(200_000_000, TestBlocks.Bob)], network.Allocations);
@@ -76,7 +76,7 @@ public sealed class NetworkCommandTests : IDisposable
     public async Task First_coins_of_several_signers_have_an_output_for_each_signature_and_an_address_that_wallets_pay()
     {
         var signers = new SignerSet(2, Enumerable.Range(0, 3).Select(number => TestBlocks.VectorKey(number).Address));
-        var (keys, address) = (string.Join(',', signers.Keys), signers.DeriveAddress());
+        var (keys, address) = (string.Join(',', signers.Keys.Select(AddressText.Format)), signers.DeriveAddress());
         string[] mistakes = [$"4:{keys}=5", $"x:{keys}=5", $"2:{keys},{signers.Keys[0]}=5", $"2:{keys}0=5", $"2:{keys}=0.00000001"];
         foreach (var wrong in mistakes)
             Assert.Equal(2, await _app.Run("network", "new", Folder, "--sealers", "1", "--allocate", wrong));
@@ -94,8 +94,8 @@ public sealed class NetworkCommandTests : IDisposable
         using PrivateKey plain = TestBlocks.VectorKey(0), key = plain.For(TestBlocks.Alice);
         KeyFile.Create(_app.PathOf("my.key"), key);
         var signers = new SignerSet(1, [key.PublicKey, TestBlocks.Bob]);
-        string[] create = ["network", "new", Folder, "--sealers", "1", "--allocate", $"1:{_app.PathOf("my.key")},{TestBlocks.Bob}=5"];
-        Assert.Equal(2, await _app.Run([.. create, "--allocate", $"1:{signers.DeriveAddress()}=5"]));
+        string[] create = ["network", "new", Folder, "--sealers", "1", "--allocate", $"1:{_app.PathOf("my.key")},{TestApp.Bob}=5"];
+        Assert.Equal(2, await _app.Run([.. create, "--allocate", $"1:{AddressText.Format(signers.DeriveAddress())}=5"]));
         Assert.Equal(0, await _app.Run(create));
         var network = NetworkDefinition.Parse(await File.ReadAllBytesAsync(Path.Combine(Folder, "network.json")));
         Assert.Equal([signers], network.FirstSigners.Values);
@@ -105,7 +105,7 @@ public sealed class NetworkCommandTests : IDisposable
     public async Task A_table_of_allocations_is_read_in_the_symbol_of_the_new_network_and_says_what_was_ignored()
     {
         var table = _app.PathOf("owners.csv");
-        await File.WriteAllTextAsync(table, $"{TestBlocks.Alice};1 SHOP;Ann\naddress;amount;name\n{TestBlocks.Bob};2;Ben");
+        await File.WriteAllTextAsync(table, $"{TestApp.Alice};1 SHOP;Ann\naddress;amount;name\n{TestApp.Bob};2;Ben");
         Assert.Equal(2, await _app.Run("network", "new", Folder, "--sealers", "1", "--allocate", table));
         Assert.Contains("line 1: 1 SHOP is not an amount in BLOOM", _app.Error, StringComparison.Ordinal);
 
@@ -117,7 +117,7 @@ public sealed class NetworkCommandTests : IDisposable
     public async Task A_table_of_allocations_with_two_amounts_needs_the_name_of_one()
     {
         var table = _app.PathOf("owners.csv");
-        await File.WriteAllTextAsync(table, $"address;amount;net\n{TestBlocks.Bob};3;2");
+        await File.WriteAllTextAsync(table, $"address;amount;net\n{TestApp.Bob};3;2");
         Assert.Equal(2, await _app.Run("network", "new", Folder, "--sealers", "1", "--allocate", table));
         Assert.Equal(0, await _app.Run("network", "new", Folder, "--sealers", "1", "--allocate", table, "--amount-column", "net"));
         Assert.Equal($"{table}: 1 rows with 2.00000000 BLOOM", _app.Fact("table"));
@@ -278,7 +278,7 @@ public sealed class NetworkCommandTests : IDisposable
             fee_rate         none: wallets pay 1 unit a byte, but nodes accept payments without a fee
             gigabyte         costs a stranger nothing: whoever owns one unit can write it, and every node stores it
             idle_time        300 s between blocks while there is nothing to confirm
-            allocation       {keys[1]} 1000000.00000000 SHOP
+            allocation       {AddressText.Format(keys[1])} 1000000.00000000 SHOP
             change           at height 5000
             reward           0.00000000 SHOP a block
 

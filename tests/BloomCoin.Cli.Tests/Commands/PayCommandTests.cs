@@ -88,7 +88,7 @@ public sealed class PayCommandTests : IDisposable
     public async Task A_payment_or_a_table_that_does_not_become_final_is_awaited_for_as_long_as_it_takes(bool isTable)
     {
         _node.Own(_key.Address, 5 * Bloom);
-        await File.WriteAllTextAsync(_app.PathOf("payees.csv"), $"{TestBlocks.Bob},1.5\n");
+        await File.WriteAllTextAsync(_app.PathOf("payees.csv"), $"{TestApp.Bob},1.5\n");
         var late = _app.Time.GetUtcNow().AddMinutes(3);
         var paying = isTable ? _app.Run("pay", KeyPath, "--file", _app.PathOf("payees.csv"), "--yes", "--id=a") : Start("1.5");
         await Advance(_app, () => paying.IsCompleted || _app.Time.GetUtcNow() > late);
@@ -106,7 +106,7 @@ public sealed class PayCommandTests : IDisposable
     public async Task Blanks_around_an_amount_and_an_address_do_not_matter()
     {
         _node.Own(_key.Address, 5 * Bloom);
-        var paying = _app.Run("pay", KeyPath, $" {TestBlocks.Bob} ", "1.5 ", "--no-wait");
+        var paying = _app.Run("pay", KeyPath, $" {TestApp.Bob} ", "1.5 ", "--no-wait");
         await Advance(_app, () => paying.IsCompleted);
         Assert.Equal(0, await paying);
         Assert.Equal("1.50000000 BLOOM", _app.Fact("amount"));
@@ -261,7 +261,7 @@ public sealed class PayCommandTests : IDisposable
         await Task.WhenAll(Enumerable.Range(0, 10).Select(async _ =>
         {
             using var app = new TestApp(_node);   // with a clock of its own, on which the others' pauses take no time
-            Assert.Equal(0, await app.RunInTime("pay", KeyPath, TestBlocks.Bob.ToString(), "2", "--no-wait"));
+            Assert.Equal(0, await app.RunInTime("pay", KeyPath, TestApp.Bob, "2", "--no-wait"));
         }));
         Assert.Equal(10, _node.Waiting.Count);
         Assert.Equal(20 * Bloom, _node.Waiting.SelectMany(sent => sent.Outputs).Where(output => output.Address == TestBlocks.Bob).Aggregate(0ul, (sum, output) => sum + output.Amount));
@@ -281,7 +281,7 @@ public sealed class PayCommandTests : IDisposable
             + "a further 3.99999764 BLOOM can be spent after the next block");
 
         using var app = new TestApp(_node);
-        var paying = app.Run("pay", KeyPath, TestBlocks.Bob.ToString(), "1", "--no-wait");
+        var paying = app.Run("pay", KeyPath, TestApp.Bob, "1", "--no-wait");
         await Advance(app, () => app.Error.Contains("too many unconfirmed payments in a row: waiting", StringComparison.Ordinal));
         Assert.Single(_node.Waiting);
 
@@ -324,7 +324,7 @@ public sealed class PayCommandTests : IDisposable
             _node.Add(TestBlocks.On(Chain[^1], 1, transaction).Bytes.ToArray());
             return new(transaction.Id, SubmitOutcome.Confirmed, 0, "", Height: 10);
         };
-        Assert.Equal(0, await _app.RunInTime("pay", KeyPath, $"{TestBlocks.Bob}", "1"));
+        Assert.Equal(0, await _app.RunInTime("pay", KeyPath, TestApp.Bob, "1"));
         Assert.Equal("in block 10", _app.Fact("state"));
     }
 
@@ -345,7 +345,7 @@ public sealed class PayCommandTests : IDisposable
         _node.Own(_key.Address, 5 * Bloom);
         using var stop = new CancellationTokenSource();
         _node.BeforeSubmit = stop.Cancel;
-        Assert.Equal(130, await _app.Run(stop.Token, "pay", KeyPath, TestBlocks.Bob.ToString(), "1"));
+        Assert.Equal(130, await _app.Run(stop.Token, "pay", KeyPath, TestApp.Bob, "1"));
         Assert.EndsWith($": {Repeat}", _app.Error.TrimEnd(), StringComparison.Ordinal);
     }
 
@@ -371,7 +371,7 @@ public sealed class PayCommandTests : IDisposable
     [Fact]
     public async Task A_missing_or_invalid_key_file_exits_2()
     {
-        Assert.Equal(2, await _app.Run("pay", _app.PathOf("none.key"), TestBlocks.Bob.ToString(), "1"));
+        Assert.Equal(2, await _app.Run("pay", _app.PathOf("none.key"), TestApp.Bob, "1"));
         AssertError($"cannot read {_app.PathOf("none.key")}: no such file or directory");
     }
 
@@ -392,7 +392,7 @@ public sealed class PayCommandTests : IDisposable
         return await paying;
     }
 
-    private Task<int> Start(string amount, params string[] options) => _app.Run(["pay", KeyPath, TestBlocks.Bob.ToString(), amount, .. options]);
+    private Task<int> Start(string amount, params string[] options) => _app.Run(["pay", KeyPath, TestApp.Bob, amount, .. options]);
 
     /// <summary>Moves a payment from the mempool into a block in one step, because the command may be reading both.</summary>
     private void Mine(Transaction payment) => _node.Change(() =>

@@ -122,14 +122,14 @@ public sealed class PayOnceTests : IDisposable
     {
         await new FileJournal(_app.PathOf(name)).TryAppend("r", 0, "unreadable", default);
         var link = File.CreateSymbolicLink(_app.PathOf("k"), "my.key");
-        Assert.Equal((1, 0), (await _app.RunInTime("pay", link.FullName, $"{TestBlocks.Bob}", "1", "--id", "r", "--no-wait"), Payments));
+        Assert.Equal((1, 0), (await _app.RunInTime("pay", link.FullName, TestApp.Bob, "1", "--id", "r", "--no-wait"), Payments));
         Assert.Contains("the journal of r is damaged", _app.Error, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task The_refusal_of_a_table_with_other_names_says_which_options_read_it()
     {
-        await File.WriteAllTextAsync(_app.PathOf("payees.csv"), $"ADDRESSES,AMOUNTS\n{TestBlocks.Bob},2\n");
+        await File.WriteAllTextAsync(_app.PathOf("payees.csv"), $"ADDRESSES,AMOUNTS\n{TestApp.Bob},2\n");
         string[] command = ["pay", KeyPath, "--file", _app.PathOf("payees.csv"), "--dry-run"];
         Assert.Equal(2, await _app.Run(command));
         Assert.EndsWith("with --address-column and --amount-column", _app.Error.TrimEnd(), StringComparison.Ordinal);
@@ -163,7 +163,7 @@ public sealed class PayOnceTests : IDisposable
         Assert.Contains("bloom: nothing was sent within 60 s: too many unconfirmed payments in a row", _app.Error, StringComparison.Ordinal);
 
         using var stop = new CancellationTokenSource();
-        var waiting = _app.Run(stop.Token, "pay", KeyPath, $"{TestBlocks.Bob}", "1");
+        var waiting = _app.Run(stop.Token, "pay", KeyPath, TestApp.Bob, "1");
         await _app.Time.SkipPauses(until: () => waiting.IsCompleted || _app.Time.GetUtcNow() > begun.AddSeconds(130));
         await stop.CancelAsync();
         Assert.Equal(130, await waiting);
@@ -178,7 +178,7 @@ public sealed class PayOnceTests : IDisposable
         Assert.Equal(payee.Address, Assert.Single(_node.Waiting).Outputs[1].Address);
 
         Assert.Equal((2, 1), (await _app.Run("pay", KeyPath, _app.PathOf("payee.key"), "all"), Payments));
-        Assert.Matches($"bloom rekey .* name {payee.Address} in place of", _app.Error);
+        Assert.Matches($"bloom rekey .* name {AddressText.Format(payee.Address)} in place of", _app.Error);
 
         Assert.Equal(0, await _app.Run("pay", KeyPath, KeyPath, "1", "--reference", "INV-1", "--dry-run"));
         Assert.Contains("the key's own address, which tills and shops do not count", _app.Error, StringComparison.Ordinal);
@@ -237,7 +237,7 @@ public sealed class PayOnceTests : IDisposable
     [Fact]
     public async Task All_pays_everything_less_the_fee_but_not_to_a_link_with_an_amount()
     {
-        Assert.Equal(2, await _app.Run("pay", KeyPath, $"bloom:{TestBlocks.Bob}?amount=2", "all"));
+        Assert.Equal(2, await _app.Run("pay", KeyPath, $"bloom:{TestApp.Bob}?amount=2", "all"));
         Assert.Equal(1, await Pay("500"));
         Assert.EndsWith("; the amount all pays everything less the fee", _app.Error.TrimEnd(), StringComparison.Ordinal);
         Assert.Equal(0, await Pay("all"));
@@ -264,5 +264,5 @@ public sealed class PayOnceTests : IDisposable
     }
 
     private Task<int> Pay(string amount, params string[] options) =>
-        _app.RunInTime(["pay", KeyPath, TestBlocks.Bob.ToString(), amount, "--no-wait", .. options]);
+        _app.RunInTime(["pay", KeyPath, TestApp.Bob, amount, "--no-wait", .. options]);
 }

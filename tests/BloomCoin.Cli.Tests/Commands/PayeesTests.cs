@@ -99,7 +99,7 @@ public sealed class PayeesTests : IDisposable
 
         Save(("1.6", "INV-42"), ("2.5", ""), ("7", ""));
         Assert.Equal((1, 2), (await Pay("--yes"), Payments));
-        Assert.Matches($"less +{TestBlocks.Bob} 0.10000000 BLOOM: paid 11.00000000 under this id, asked 11.10000000", _app.Error);
+        Assert.Matches($"less +{TestApp.Bob} 0.10000000 BLOOM: paid 11.00000000 under this id, asked 11.10000000", _app.Error);
         Assert.Matches("3 payees are paid; .* bloom cancel .* 'March#rest2', and if that ends with 0, .* new --id", _app.Error);
     }
 
@@ -213,7 +213,7 @@ public sealed class PayeesTests : IDisposable
     public async Task The_summary_shows_what_was_understood_and_names_what_was_ignored()
     {
         _node.Own(_key.Address, 50 * Bloom);
-        await File.WriteAllTextAsync(Table, $"address,amount,reference,team\n{TestBlocks.Bob},1.5,INV-42,sales\n");
+        await File.WriteAllTextAsync(Table, $"address,amount,reference,team\n{TestApp.Bob},1.5,INV-42,sales\n");
         Assert.Equal(0, await Pay("--dry-run"));
         Assert.Equal($"{TestBlocks.Bob} 1.50000000 BLOOM INV-42", _app.Fact("payee"));
         Assert.Contains("amount", _app.Fact("read"), StringComparison.Ordinal);
@@ -266,7 +266,7 @@ public sealed class PayeesTests : IDisposable
         Assert.Equal(Sent, await PayUnnamed());
         Assert.Equal($"0 2 {Convert.ToHexStringLower(Assert.Single(_node.Submitted).Bytes.Span)}", lines[3]);
 
-        await File.WriteAllTextAsync(Table, $"{TestBlocks.Bob},7\n");   // the journal refuses another table, without a node's status
+        await File.WriteAllTextAsync(Table, $"{TestApp.Bob},7\n");   // the journal refuses another table, without a node's status
         Assert.Equal((1, 1), (await PayUnnamed(), Payments));
     }
 
@@ -274,7 +274,7 @@ public sealed class PayeesTests : IDisposable
     public async Task A_table_with_two_columns_of_addresses_is_paid_only_from_the_named_one_and_once()
     {
         _node.Own(_key.Address, 50 * Bloom);
-        await File.WriteAllTextAsync(Table, $"wallet,recipient,amount\n{TestBlocks.Alice},{TestBlocks.Bob},2\n");
+        await File.WriteAllTextAsync(Table, $"wallet,recipient,amount\n{TestApp.Alice},{TestApp.Bob},2\n");
         Assert.Equal((2, 0, false), (await Pay("--yes"), Payments, File.Exists(Journal)));
         Assert.Matches("(?s)\"wallet\".*\"recipient\".*--address-column", _app.Error);
 
@@ -289,14 +289,14 @@ public sealed class PayeesTests : IDisposable
         _node.Own(_key.Address, 50 * Bloom);
         Save(("2.5", "eur"));
         Assert.Equal(Sent, await Pay("--yes"));
-        await File.WriteAllTextAsync(Table, $"{TestBlocks.Bob},2.5,eur\n");
+        await File.WriteAllTextAsync(Table, $"{TestApp.Bob},2.5,eur\n");
         Assert.Equal((Sent, 1), (await Pay("--yes"), Payments));
         _node.Waiting.Clear();
         Assert.Equal((2, 1), (await Pay("--yes"), Payments));
     }
 
     private void Save(params (string Amount, string Reference)[] payees) => File.WriteAllText(
-        Table, "address,amount,reference\n" + string.Concat(payees.Select(payee => $"{TestBlocks.Bob},{payee.Amount},{payee.Reference}\n")));
+        Table, "address,amount,reference\n" + string.Concat(payees.Select(payee => $"{TestApp.Bob},{payee.Amount},{payee.Reference}\n")));
 
     private void Mine()
     {

@@ -33,7 +33,7 @@ public sealed class ReferenceTests : IDisposable
     [Fact]
     public async Task A_requested_payment_has_the_amount_and_the_reference_of_its_link()
     {
-        Assert.Equal(0, await _app.Run("request", TestBlocks.Bob.ToString(), "12.50", "--reference", "INV-42"));
+        Assert.Equal(0, await _app.Run("request", TestApp.Bob, "12.50", "--reference", "INV-42"));
         var link = _app.Output.Trim();
         Assert.Equal($"bloom:{AddressText.Format(TestBlocks.Bob)}?reference=INV-42&network={Devnet}&amount=12.5", link);
 
@@ -54,7 +54,7 @@ public sealed class ReferenceTests : IDisposable
     [InlineData("", "", 2, "the amount is missing")]
     public async Task A_link_that_cannot_be_meant_is_refused(string parameters, string amount, int code, string error)
     {
-        Assert.Equal(code, await _app.Run(["pay", _app.PathOf("my.key"), $"bloom:{TestBlocks.Bob}{parameters}", .. amount.Length > 0 ? [amount] : Array.Empty<string>()]));
+        Assert.Equal(code, await _app.Run(["pay", _app.PathOf("my.key"), $"bloom:{TestApp.Bob}{parameters}", .. amount.Length > 0 ? [amount] : Array.Empty<string>()]));
         Assert.StartsWith($"bloom: {error}", _app.Error.TrimEnd().Split('\n')[^1], StringComparison.Ordinal);
         Assert.Empty(_node.Submitted);
     }
@@ -80,10 +80,10 @@ public sealed class ReferenceTests : IDisposable
     public async Task An_encrypted_key_pays_with_its_password()
     {
         KeyFile.Create(_app.PathOf("encrypted.key"), _key, "secret");
-        Assert.Equal(2, await _app.Run("pay", _app.PathOf("encrypted.key"), TestBlocks.Bob.ToString(), "1"));
+        Assert.Equal(2, await _app.Run("pay", _app.PathOf("encrypted.key"), TestApp.Bob, "1"));
         Assert.Equal($"bloom: cannot use {_app.PathOf("encrypted.key")}: it is encrypted, and its password is missing{Environment.NewLine}", _app.Error);
         _app.Input = new StringReader("secret\n");
-        Assert.Equal(0, await _app.RunInTime("pay", _app.PathOf("encrypted.key"), TestBlocks.Bob.ToString(), "1", "--no-wait"));
+        Assert.Equal(0, await _app.RunInTime("pay", _app.PathOf("encrypted.key"), TestApp.Bob, "1", "--no-wait"));
     }
 
     [Fact]

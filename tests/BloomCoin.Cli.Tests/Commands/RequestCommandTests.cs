@@ -26,9 +26,9 @@ public sealed class RequestCommandTests : IDisposable
     [Fact]
     public async Task A_program_gets_the_request_as_JSON()
     {
-        Assert.Equal(0, await _app.Run("request", $"{TestBlocks.Bob}", "1", "--json"));
+        Assert.Equal(0, await _app.Run("request", TestApp.Bob, "1", "--json"));
         Assert.Equal(
-            new PaymentRequestFacts($"{TestBlocks.Bob}", 100_000_000, Reference: null, Link, Outputs: null),
+            new PaymentRequestFacts($"{TestBlocks.Bob}", 100_000_000, Reference: null, Link, Outputs: null) { Checked = true },
             JsonSerializer.Deserialize(_app.Output, ApiJson.Default.PaymentRequestFacts));
     }
 
@@ -42,7 +42,7 @@ public sealed class RequestCommandTests : IDisposable
             Screen = Screen(),
             Variable = name => _app.Variables.GetValueOrDefault(name),
         };
-        Assert.Equal(0, await new BloomApp(context).Run(["request", $"{TestBlocks.Bob}", "1"]));
+        Assert.Equal(0, await new BloomApp(context).Run(["request", TestApp.Bob, "1"]));
         Assert.StartsWith(Link, output.ToString(), StringComparison.Ordinal);
         Assert.Contains($"bloom pay KEY '{Link}'", output.ToString(), StringComparison.Ordinal);
         Assert.Empty(_screen.ToString());

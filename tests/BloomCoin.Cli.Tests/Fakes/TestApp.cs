@@ -15,6 +15,12 @@ internal sealed class TestApp(IBloomClient? node) : IDisposable
     /// <summary>An address at which no node answers.</summary>
     public static string Nowhere => $"{Closed}";
 
+    /// <summary>Alice's address as she hands it out.</summary>
+    public static string Alice => AddressText.Format(TestBlocks.Alice);
+
+    /// <summary>Bob's address as he hands it out.</summary>
+    public static string Bob => AddressText.Format(TestBlocks.Bob);
+
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("bloom-cli-");
     private readonly LineSignal _output = new();
     private readonly LineSignal _error = new();

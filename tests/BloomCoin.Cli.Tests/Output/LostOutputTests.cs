@@ -12,6 +12,8 @@ namespace BloomCoin.Cli.Tests.Output;
 [Trait("Needs", "Time")]
 public sealed class LostOutputTests : IDisposable
 {
+    private static readonly string DevnetAddress = AddressText.Format(NetworkDefinition.Devnet.Sealers[0]);
+
     private const string DiskFull = "No space left on device";
 
     private static readonly Transaction Payment = TestBlocks.Spend(TestBlocks.Somewhere(1), 5, TestBlocks.Alice);
@@ -37,7 +39,7 @@ public sealed class LostOutputTests : IDisposable
         { ["connect", "203.0.113.5"], "connected to 203.0.113.5:8333" },
         { ["disconnect", "203.0.113.7"], "closed 1 connection of 203.0.113.7" },
         { ["export", "FOLDER/new.blocks"], "exported 3 blocks" },
-        { ["keygen", "FOLDER/my.key", "--devnet"], $"created FOLDER/my.key with the key of {PrivateKey.OfDevnet().Address}" },
+        { ["keygen", "FOLDER/my.key", "--devnet"], $"created FOLDER/my.key with the key of {DevnetAddress}" },
         { ["network", "new", "FOLDER/shop", "--sealers", "1"], "created FOLDER/shop with the network definition and the keys of its sealers" },
     };
 
@@ -58,7 +60,7 @@ public sealed class LostOutputTests : IDisposable
         using var key = TestBlocks.VectorKey(0);
         _node.Own(key.Address, 500_000_000);
         KeyFile.Create(_app.PathOf("my.key"), key);
-        var paying = Shell("bloom pay my.key 712c8d5eac95a29dcff0c000690d37ba7457f2e71b5e9f496a15131de618292b 1.5 --id a > /dev/full");
+        var paying = Shell($"bloom pay my.key {TestApp.Bob} 1.5 --id a > /dev/full");
         await Eventually.True("the payment is sent", () => Task.FromResult(_node.Waiting.Count > 0));
         var payment = _node.Waiting[0];
         _node.Add(TestBlocks.On(Chain[^1], 1, payment).Bytes.ToArray());

@@ -3,6 +3,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
+using BloomCoin.Cli.Tests.Fakes;
 using BloomCoin.Client;
 using BloomCoin.Keys;
 using BloomCoin.Testing;
@@ -106,7 +107,7 @@ public sealed class ProxiedNode : IAsyncLifetime
         foreach (var file in _folder.CreateSubdirectory("use").GetFiles()) file.Delete();
         return Array.ConvertAll(line.Split(' '), word => word switch
         {
-            "BOB" => $"{TestBlocks.Bob}",
+            "BOB" => TestApp.Bob,
             "KEY" => KeyPath,
             "TXID" => $"{_chain[5].Transactions[1].Id}",
             "TIP" => $"{_chain[5].Hash}",
@@ -117,7 +118,7 @@ public sealed class ProxiedNode : IAsyncLifetime
             "FILE" => FilePath,
             "TORN" => Write(Blocks[..(Blocks.Length / 3)]),
             "BLOCKS" => Write([.. Blocks, .. LinkedBlocks.File([Next(_pending).Bytes.ToArray()])]),
-            "PAYEES" => Write(System.Text.Encoding.UTF8.GetBytes($"{TestBlocks.Bob},2\n")),
+            "PAYEES" => Write(System.Text.Encoding.UTF8.GetBytes($"{TestApp.Bob},2\n")),
             "NETWORK" => Write(System.Text.Encoding.UTF8.GetBytes(_definition.ToJson())),
             _ => word,
         });

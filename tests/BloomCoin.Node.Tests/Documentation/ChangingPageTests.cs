@@ -194,7 +194,7 @@ public sealed class ChangingPageTests : IDisposable
         foreach (var node in nodes)
         {
             await Eventually.True($"node {node} is connected to {key}", async () =>
-                (await Run(network[node], "peers", "--json")).Contains(key, StringComparison.Ordinal));
+                (await Run(network[node], "peers", "--json")).Contains(key, StringComparison.OrdinalIgnoreCase));
         }
     }
 

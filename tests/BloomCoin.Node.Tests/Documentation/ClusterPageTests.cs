@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using BloomCoin.Chain;
 using BloomCoin.Keys;
 using BloomCoin.Node.Tests.Cluster;
 
@@ -166,7 +167,7 @@ public sealed class ClusterPageTests : IAsyncDisposable
     /// <summary>Pays until the payment is final, and checks that the server knows all payments so far.</summary>
     private async Task PayAt(Server server)
     {
-        var pay = $"bloom pay {Node.Home}/shop/treasury.key {_payee.Address} 1 --id order-{++_payments}";
+        var pay = $"bloom pay {Node.Home}/shop/treasury.key {AddressText.Format(_payee.Address)} 1 --id order-{++_payments}";
         await Eventually.Passes(() => Run(server, pay));
         Assert.Equal(_payments * 100_000_000L, (await Ask(server, $"balance {_payee.Address}")).GetProperty("total").GetInt64());
     }

@@ -4,6 +4,7 @@ using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Text;
+using BloomCoin.Chain;
 using BloomCoin.Keys;
 using BloomCoin.Node.Hosting;
 using BloomCoin.Node.Tests.Processes;
@@ -103,7 +104,7 @@ public sealed class OwnNetworkPageTests : IDisposable
     private async Task PayEverywhere(string[] nodes, string[] pay)
     {
         using var payee = PrivateKey.Generate();
-        await Bloom(["--node", nodes[^1], .. pay[2..].Select(word => word == "ADDRESS" ? $"{payee.Address}" : word)]);
+        await Bloom(["--node", nodes[^1], .. pay[2..].Select(word => word == "ADDRESS" ? AddressText.Format(payee.Address) : word)]);
         foreach (var node in nodes)
             await Eventually.True($"{node} has the payment", async () => (await VerbOutput.JsonAt(node, "balance", $"{payee.Address}")).GetProperty("total").GetInt64() == 150_000_000);
     }

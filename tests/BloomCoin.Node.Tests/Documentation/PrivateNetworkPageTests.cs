@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
+using BloomCoin.Chain;
 using BloomCoin.Keys;
 using BloomCoin.Node.Tests.Cluster;
 using BloomCoin.Peering.Protocol;
@@ -33,7 +34,7 @@ public sealed class PrivateNetworkPageTests : IAsyncDisposable
         var (first, second, auditor) = (Add("FIRST"), Add("SECOND"), Add("AUDITOR"));
         Server[] all = [first, second, auditor];
         using var payee = PrivateKey.Generate();
-        (_values["ADDRESS"], _values["203.0.113.1"]) = ($"{payee.Address}", first.Host.Address);
+        (_values["ADDRESS"], _values["203.0.113.1"]) = (AddressText.Format(payee.Address), first.Host.Address);
         foreach (var server in all)
         {
             _values[server.Name] = CommandTests.WordsOf(await Follow(server, "bloom keygen", OnServers))[1];
@@ -44,10 +45,10 @@ public sealed class PrivateNetworkPageTests : IAsyncDisposable
         Distribute(first, all);
         foreach (var server in all) await Start(server, server == auditor ? Section : OnServers);
         await Eventually.True("the sealers know each other", async () =>
-            (await Bloom(second, "peers", "--json")).Lines.Contains(_values["FIRST"], StringComparison.Ordinal));
+            (await Bloom(second, "peers", "--json")).Lines.Contains(_values["FIRST"], StringComparison.OrdinalIgnoreCase));
         await Follow(first, "bloom pay");
 
-        await ExpectStatus(auditor, $"this node is no member: send this node's key {_values["AUDITOR"]} to the others");
+        await ExpectStatus(auditor, $"this node is no member: send this node's key {Hash256.Parse(_values["AUDITOR"])} to the others");
         await ExpectStatus(auditor, "bloom network propose --add-member");
         Assert.Equal(0, JsonElement.Parse((await Bloom(auditor, "tip", "--json")).Lines).GetProperty("height").GetInt32());
         Assert.Equal(0, await AskAsStranger(first));
@@ -66,7 +67,8 @@ public sealed class PrivateNetworkPageTests : IAsyncDisposable
         foreach (var server in (Server[])[first, second])
         {
             await Eventually.True("the auditor is cut off", async () =>
-                await Bloom(server, "peers", "--json") is (0, var peers) && !peers.Contains(_values["AUDITOR"], StringComparison.Ordinal));
+                await Bloom(server, "peers", "--json") is (0, var peers)
+                && !peers.Contains(_values["AUDITOR"], StringComparison.OrdinalIgnoreCase));
         }
 
         Report.Line($"the auditor was cut off within {TimeProvider.System.GetElapsedTime(adopted).TotalSeconds:0.0} s");

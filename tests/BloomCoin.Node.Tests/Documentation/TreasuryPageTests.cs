@@ -247,7 +247,7 @@ public sealed partial class TreasuryPageTests : IAsyncDisposable
         Report.Line($"$ {line}\n{string.Join('\n', output.Split('\n').Take(30))}");
         Assert.True(code == (comment.StartsWith("fails", StringComparison.Ordinal) ? 1 : 0), $"{line}\nended with {code}: {output}");
         if (words is [.., ">", var file]) await File.WriteAllTextAsync(file, output);
-        if (comment.Split("shows ") is [_, var shown]) Assert.Contains(Fill(shown), output, StringComparison.Ordinal);
+        if (comment.Split("shows ") is [_, var shown]) Assert.Contains(Fill(shown), output, StringComparison.OrdinalIgnoreCase);
         if (comment.Split(' ') is ["prints", var name]) _values[name] = Printed.Match(output).Groups["value"].Value;
     }
 

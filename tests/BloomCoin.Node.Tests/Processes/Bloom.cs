@@ -82,7 +82,14 @@ internal static class Bloom
         return (code, $"{results}{failures}".TrimEnd('\n'));
     }
 
-    private static string[] At(string? address, string[] arguments) => address is null ? arguments : ["--node", address, .. arguments];
+    private static string[] At(string? address, string[] arguments) =>
+        address is null ? WithLetters(arguments) : ["--node", address, .. WithLetters(arguments)];
+
+    /// <summary>Gives the payee of a command its check letters, as its owner would hand it out.</summary>
+    private static string[] WithLetters(string[] arguments) =>
+        arguments is ["pay", var payer, var payee, .. var rest] && Hash256.TryParse(payee, out var to) && payee == $"{to}"
+            ? ["pay", payer, AddressText.Format(to), .. rest]
+            : arguments;
 
     /// <summary>Connects a client application with all rights to one or several silos of a node.</summary>
     public static Task<ConnectedClient> Connect(params TestNode[] silos) => ConnectedClient.With(

@@ -6,7 +6,7 @@ namespace BloomCoin.Node.Tests.Released;
 /// <summary>A network that the <c>bloom</c> of the last release creates and uses.</summary>
 internal sealed class ReleasedNetwork : IDisposable
 {
-    public const string Payee = "5914d7dd76d26e99bc263bc9fa339db314efd7b21db8913d218bbe78e393f4b4";
+    public const string Payee = "5914D7dd76D26e99bc263BC9fA339dB314EfD7B21DB8913d218bBe78e393F4B4";
 
     private readonly DirectoryInfo _folder = StoreFolder.Create("bloom-released-");
 

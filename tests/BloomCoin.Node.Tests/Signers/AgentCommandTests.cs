@@ -1,4 +1,5 @@
 using System.Runtime.Versioning;
+using BloomCoin.Chain;
 using BloomCoin.Keys;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Testing.Agents;
@@ -63,7 +64,7 @@ public sealed class AgentCommandTests : IAsyncLifetime
         await using var node = await HostedNode.Start(_files.Sealer(1, store, roundsPerSecond: 400));
         var table = _agent.PathOf("payees.csv");
         using var other = PrivateKey.Generate();
-        await File.WriteAllTextAsync(table, $"address,amount\n{other.Address},2\n");
+        await File.WriteAllTextAsync(table, $"address,amount\n{AddressText.Format(other.Address)},2\n");
         _agent.MoveKey(_files.KeyPath(0));
         foreach (var order in (string[][])[[$"{other.Address}", "1", "--id=order-1"], ["--file", table, "--yes", "--id=wages"]])
         {

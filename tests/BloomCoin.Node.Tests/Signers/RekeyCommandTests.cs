@@ -1,4 +1,5 @@
 using System.Runtime.Versioning;
+using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Keys;
 using BloomCoin.Node.Tests.Documentation;
@@ -16,7 +17,7 @@ public sealed class RekeyCommandTests(RekeyCommandTests.Sealer sealer) : IClassF
     private readonly DirectoryInfo _folder = StoreFolder.Create("bloom-rekey-");
     private RelayedNetwork _network = sealer.Network;
 
-    private string Payee => $"{_network.Files.Keys[0].Address}";
+    private string Payee => AddressText.Format(_network.Files.Keys[0].Address);
 
     public void Dispose() => _folder.Delete(recursive: true);
 
@@ -159,7 +160,7 @@ public sealed class RekeyCommandTests(RekeyCommandTests.Sealer sealer) : IClassF
         {
             var (ended, output) = await Bloom.RunAndType(_network[0], "y", WordsOf(command));
             Assert.True(
-                ended == code && output.Contains(text, StringComparison.Ordinal),
+                ended == code && output.Contains(text, StringComparison.OrdinalIgnoreCase),
                 $"{command} ended with {ended}: {output[^Math.Min(output.Length, 900)..]}");
         }
     }

@@ -49,10 +49,11 @@ public sealed class CompanyMonthTests : IDisposable
         var table = new StringBuilder("address;amount;reference\n").AppendLine(CultureInfo.InvariantCulture, $"{payee};2000,01;December, 1");
         for (var i = 2; i <= 500; i++) table.AppendLine(CultureInfo.InvariantCulture, $"{(i <= Customers + 1 ? _customers[i - 2].Address.ToString() : NewAddress())};1000,01;December, {i}");
         await File.WriteAllTextAsync(wages, table.ToString(), TestContext.Current.CancellationToken);
-        var receipt = await Bloom("--node", node.Ports.HttpEndpoint, "pay", PathOf("treasury"), "--file", wages, "--yes", "--id=wages");
+        var receipt = await Bloom(
+            "--node", node.Ports.HttpEndpoint, "pay", PathOf("treasury"), "--file", wages, "--yes", "--id=wages", "--unchecked");
         var fee = decimal.Parse(receipt.Split('\n').First(line => line.StartsWith("fee ", StringComparison.Ordinal)).Split(' ', StringSplitOptions.RemoveEmptyEntries)[1], CultureInfo.InvariantCulture);
 
-        var shop = NewAddress();
+        var shop = AddressText.Format(Hash256.Parse(NewAddress()));
         var link = await Bloom("--node", second.Ports.HttpEndpoint, "request", shop, "12.5", "--reference", "INV-42");
         await Bloom("--node", second.Ports.HttpEndpoint, "pay", PathOf("payee"), link.Trim());
         var sale = (await VerbOutput.Json(second, "history", shop)).GetProperty("transactions")[0];

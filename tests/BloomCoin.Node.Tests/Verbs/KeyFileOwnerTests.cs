@@ -35,7 +35,7 @@ public sealed class KeyFileOwnerTests : IDisposable
         using var nobody = new ClosedPort();
         await using var pay = ChildProcess.Start(
             Path.Combine(_folder.FullName, "cli", "bloom"),
-            ["--node", $"{nobody}", "pay", file, "712c8d5eac95a29dcff0c000690d37ba7457f2e71b5e9f496a15131de618292b", "1"],
+            ["--node", $"{nobody}", "pay", file, "712c8d5Eac95A29dCFf0c000690d37bA7457f2e71b5e9f496a15131de618292b", "1"],
             under: ["setpriv", $"--reuid={User}", $"--regid={User}", "--clear-groups"]);
 
         // With an accepted key, the command fails later, when it connects.

@@ -26,7 +26,7 @@ public sealed class PayrollTests : IDisposable
         var (key, table) = (network.Files.KeyPath(0), Path.Combine(_folder.FullName, "wages.csv"));
         var payees = Enumerable.Range(1, 1000).Select(number => new Payee(NewAddress(), 1000 + (ulong)number, "Salary")).ToList();
         Save(payees);
-        string[] pay = ["pay", key, "--file", table, "--yes"];
+        string[] pay = ["pay", key, "--file", table, "--unchecked", "--yes"];
         pay = [.. pay, .. (await Run(0, 2, @"(?<advice>--id \S+)$", pay)).Split(' ')];
 
         // The command is killed when the node has three of its ten transactions, before it learns of the third.

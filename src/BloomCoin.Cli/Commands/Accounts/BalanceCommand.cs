@@ -31,6 +31,7 @@ public static class BalanceCommand
         var command = new Verb("balance", Description, Example) { address, unspent, json };
         command.SetAction((parsed, cancellation) => NodeCommand.ReadAccount(context, node, parsed, async api =>
         {
+            UncheckedOption.Register(context, UncheckedOption.In(parsed.GetResult(address)!.Tokens[0].Value), isAllowed: true);
             var facts = await Read(context, api, parsed.GetValue(address), parsed.GetValue(unspent), cancellation);
             if (facts is { CanSetSigners: true, Available: not null } && api.WhyNotCurrent is null)
             {
@@ -85,7 +86,7 @@ public static class BalanceText
 {
     public static void WriteTo(this BalanceFacts facts, FactSheet sheet)
     {
-        sheet.Add("address", sheet.Address(facts.Address));
+        sheet.Add("address", sheet.HandOut(Hash256.Parse(facts.Address)));
         sheet.Add("height", $"{facts.Height}");
         sheet.Add("total", sheet.Coins(facts.Total));
         sheet.Add("spendable", sheet.Coins(facts.Spendable));

@@ -12,7 +12,7 @@ public static class KeyAddressCommand
     private const string Description = """
         Prints the address of a key file, also of one that openssl has made. bloom balance, history, request and pay take a key file in
         place of its address too. After bloom rekey, the public key differs from the address, and is printed as well. To make
-        the file a signer of another address, pass on that key.
+        the file a signer of another address, pass on that key. Keep the upper and lower case: the letters reveal typing mistakes.
         """;
 
     public static Command Create(CommandContext context)
@@ -64,18 +64,18 @@ public static class KeyAddressCommand
     }
 }
 
-/// <summary>A key file and its address.</summary>
+/// <summary>A key file and its address, with check letters.</summary>
 /// <param name="Key">The public key; null if that is the address.</param>
 internal sealed record KeyFacts(
     string Address, string File, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Key = null)
 {
     public static KeyFacts Of(KeyNames names, string path) =>
-        new($"{names.Address}", path, names.PublicKey == names.Address ? null : $"{names.PublicKey}");
+        new(AddressText.Format(names.Address), path, names.PublicKey == names.Address ? null : AddressText.Format(names.PublicKey));
 
     public int Print(CommandContext context, bool asJson) => context.Show(this, KeyJson.Default.KeyFacts, asJson, (_, sheet) =>
     {
-        sheet.Add("address", sheet.Address(Address));
-        if (Key is not null) sheet.Add("key", sheet.Address(Key));
+        sheet.Add("address", Address);
+        if (Key is not null) sheet.Add("key", Key);
         sheet.Add("file", File);
     });
 }

@@ -114,6 +114,6 @@ public static class KeygenCommand
         }
 
         var facts = KeyFacts.Of(names, path);
-        return context.Report($"created {path} with the key of {names.Address}", _ => facts.Print(context, asJson));
+        return context.Report($"created {path} with the key of {facts.Address}", _ => facts.Print(context, asJson));
     }
 }

@@ -17,13 +17,16 @@ public static class RequestCommand
         opens the node's wallet page on a phone with everything filled in.
         """;
 
-    private const string Example = "bloom request 712c8d5eac95a29dcff0c000690d37ba7457f2e71b5e9f496a15131de618292b 12.50 --reference INV-42";
+    private const string Example = "bloom request 712c8d5Eac95A29dCFf0c000690d37bA7457f2e71b5e9f496a15131de618292b 12.50 --reference INV-42";
+
+    private const string UncheckedLink = "the link lacks the check letters too, so wallets refuse it unless the payer overrules them: "
+        + "name the key file, or the address as bloom address prints it";
 
     public static Command Create(CommandContext context, NodeOption node)
     {
         var address = new Argument<PaymentRequest?>("ADDRESS")
         {
-            Description = "The address that is to be paid, or its key file.",
+            Description = "The address that is to be paid, with its check letters, or its key file.",
             CustomParser = RequestParser.Parse,
         };
         var amount = new Argument<ulong?>("AMOUNT")
@@ -33,17 +36,24 @@ public static class RequestCommand
             CustomParser = AmountParser.Parse,
         };
         var reference = new ReferenceOption();
-        var json = new JsonOption();
-        var command = new Verb("request", Description, Example) { address, amount, reference, json };
+        var (plainOption, json) = (new UncheckedOption(), new JsonOption());
+        var command = new Verb("request", Description, Example) { address, amount, reference, plainOption, json };
         command.SetAction((parsed, cancellation) => NodeCommand.Run(context, node, parsed, async api =>
         {
+            var plain = UncheckedOption.In(parsed.GetResult(address)!.Tokens[0].Value);
+            if (plain.Count > 0 && !parsed.GetValue(plainOption)) return UncheckedOption.Refuse(context, plain);
             var request = parsed.GetValue(address)!;
             request = request with { Amount = parsed.GetValue(amount) ?? request.Amount, Reference = parsed.GetValue(reference)?.Trim() ?? request.Reference };
             if (request.FindFault() is { } fault) return context.End(ExitCode.Unusable, fault);
 
             var network = await api.Get("network", ApiJson.Default.NetworkFacts, cancellation);
-            var link = (request with { Network = PaymentRequest.NetworkOf(Hash256.Parse(network.Genesis)) }).ToString();
-            var facts = new PaymentRequestFacts($"{request.Address}", request.Amount, request.Reference, link, Outputs: null);
+            request = request with { Network = PaymentRequest.NetworkOf(Hash256.Parse(network.Genesis)) };
+            var link = request.ToLink(plain is [var typed] ? typed : null);
+            var facts = new PaymentRequestFacts($"{request.Address}", request.Amount, request.Reference, link, Outputs: null)
+            {
+                Checked = plain.Count == 0,
+            };
+            if (!facts.Checked) await context.Error.WriteLineAsync($"bloom: {UncheckedLink}");
             return context.Show(
                 facts, ApiJson.Indented.PaymentRequestFacts, parsed.GetValue(json), (_, _) => Print(context, api.Address, facts));
         }, cancellation));

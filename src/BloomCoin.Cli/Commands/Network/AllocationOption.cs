@@ -14,13 +14,15 @@ internal sealed class AllocationOption : Option<string[]>
     public AllocationOption()
         : base("--allocate")
     {
-        Description = "Coins that an address owns from the start, or a table with the columns address and amount, saved as CSV. "
-            + "Repeat the option to name several. 2:KEY,KEY,KEY=AMOUNT gives them to a new address for which two of these keys sign. "
+        Description = "Coins that an address or a key file owns from the start, or a table with the columns address and amount, saved as "
+            + "CSV. Repeat the option to name several. 2:KEY,KEY,KEY=AMOUNT gives them to a new address for which two of these keys sign. "
             + "A KEY is a key file, or what bloom address prints for it: the key if it prints one, and otherwise the address.";
         HelpName = "ADDRESS=AMOUNT|FILE";
     }
 
     public ColumnOptions Columns { get; } = new();
+
+    public UncheckedOption Unchecked { get; } = new();
 
     /// <summary>The signers that <see cref="Read"/> has found, by their addresses.</summary>
     public Dictionary<Hash256, SignerSet> FirstSigners { get; } = [];
@@ -31,12 +33,12 @@ internal sealed class AllocationOption : Option<string[]>
     /// <param name="symbol">The symbol of the new network's coins.</param>
     public List<TransactionOutput>? Read(CommandContext context, ParseResult parsed, string symbol)
     {
-        var allocations = new List<TransactionOutput>();
+        var (allocations, allowsUnchecked) = (new List<TransactionOutput>(), parsed.GetValue(Unchecked));
         foreach (var value in parsed.GetValue(this) ?? [])
         {
             var read = value.Split('=') is [var owner, var amount] && !File.Exists(value)
-                ? (owner.Contains(':', StringComparison.Ordinal) ? ReadShared(context, owner, amount) : ReadPair(context, owner, amount))
-                : ReadTable(context, value, symbol, Columns.Read(parsed));
+                ? ReadOwner(context, owner, amount, allowsUnchecked)
+                : ReadTable(context, value, symbol, Columns.Read(parsed), allowsUnchecked);
             if (read is null) return null;
             allocations.AddRange(read.Select(payee => new TransactionOutput(payee.Amount, payee.Address)));
         }
@@ -46,6 +48,21 @@ internal sealed class AllocationOption : Option<string[]>
             return allocations;
         context.End(ExitCode.Unusable, $"--allocate: {shared} is an address with several signers, and no key");
         return null;
+    }
+
+    private Payee[]? ReadOwner(CommandContext context, string owner, string amount, bool allowsUnchecked)
+    {
+        var isShared = owner.Contains(':', StringComparison.Ordinal) && !File.Exists(owner);
+        if ((isShared ? ReadShared(context, owner, amount) : ReadPair(context, owner, amount)) is not { } read) return null;
+        var named = isShared ? owner.Split(':', 2)[1].Split(',') : [owner];
+        return Admits(context, [.. named.SelectMany(UncheckedOption.In)], allowsUnchecked, table: null) ? read : null;
+    }
+
+    private static bool Admits(CommandContext context, IReadOnlyList<UncheckedAddress> plain, bool allowsUnchecked, string? table)
+    {
+        if (UncheckedOption.Register(context, plain, allowsUnchecked) is not [_, ..] refused) return true;
+        UncheckedOption.Refuse(context, refused, table);
+        return false;
     }
 
     /// <summary>Splits the amount, because a payment needs one output for each signature, and an output has a largest amount.</summary>
@@ -73,29 +90,31 @@ internal sealed class AllocationOption : Option<string[]>
         var keys = new List<Hash256>();
         foreach (var one in list.Split(','))
         {
-            if (KeyAddressCommand.IsFile(one))
-            {
-                var (names, unusable) = KeyAddressCommand.Read(one, () => context.AskPassword($"Password of {one}: "));
-                if (names is null) return (null, unusable);
-                keys.Add(names.PublicKey);
-            }
-            else if (AddressText.TryParsePayee(one, out var key, out var wrong)) keys.Add(key);
-            else return (null, $"{one} {wrong}");
+            var (names, unusable) = ReadNames(context, one);
+            if (names is null) return (null, unusable);
+            keys.Add(names.PublicKey);
         }
 
         return SignerSet.TryCreate(threshold, keys, out var signers, out var fault) ? (signers, null) : (null, fault);
     }
 
+    /// <summary>Reads a key file, or digits that stand for both the address and the key.</summary>
+    private static (KeyNames? Names, string? Fault) ReadNames(CommandContext context, string text) =>
+        KeyAddressCommand.IsFile(text) ? KeyAddressCommand.Read(text, () => context.AskPassword($"Password of {text}: "))
+        : AddressText.TryParsePayee(text, out var key, out var fault) ? (new(key, key), null)
+        : (null, $"{text} {fault}");
+
     private static Payee[]? ReadPair(CommandContext context, string owner, string amount)
     {
-        if (AddressText.TryParsePayee(owner, out var address, out var fault) && Amount.TryParse(amount, out var units))
-            return [new(address, units)];
-        var reason = fault is null ? $"{amount} is not {Amount.Form}" : $"{owner} {fault}";
+        var (names, fault) = ReadNames(context, owner);
+        if (names is not null && Amount.TryParse(amount, out var units)) return [new(names.Address, units)];
+        var reason = names is null ? fault : $"{amount} is not {Amount.Form}";
         context.End(ExitCode.Unusable, $"--allocate {owner}={amount}: {reason}");
         return null;
     }
 
-    private static IReadOnlyList<Payee>? ReadTable(CommandContext context, string path, string symbol, ColumnChoice columns)
+    private static IReadOnlyList<Payee>? ReadTable(
+        CommandContext context, string path, string symbol, ColumnChoice columns, bool allowsUnchecked)
     {
         if (TableFile.Read(context, path, symbol, columns) is not { } table) return null;
         if (table.Faults.Count > 0)
@@ -104,6 +123,7 @@ internal sealed class AllocationOption : Option<string[]>
             return null;
         }
 
+        if (!Admits(context, table.Unchecked, allowsUnchecked, path)) return null;
         context.Report(null, sheet =>
         {
             sheet.Add("table", $"{path}: {table.Payees.Count} rows with {Amount.Format(table.Sum())} {symbol}");

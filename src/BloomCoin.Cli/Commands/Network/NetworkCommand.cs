@@ -93,7 +93,7 @@ public static class NetworkCommand
         var command = new Verb("new", NewDescription, "bloom network new shop --sealers 3 --coins 1000000 --seed 203.0.113.7:8333")
         {
             name, sealers, quorum, keys, blockTime, minBlockTime, seeds, coins, allocate, reward, idleTime, symbol, feeRate,
-            allocate.Columns.Address, allocate.Columns.Amount, allocate.Columns.Ignored,
+            allocate.Columns.Address, allocate.Columns.Amount, allocate.Columns.Ignored, allocate.Unchecked,
         };
         var members = MemberOptions.AddToNew(command);
         command.SetAction(parsed =>

@@ -27,9 +27,10 @@ public static class NetworkText
         if (facts.ClaimsFrom is { } from) sheet.Add("claims", from == 1 ? Claims : Invariant($"{Claims}, from height {from} on"));
         if (facts.SignersFrom is { } first) sheet.Add("signers", first == 1 ? Signers : Invariant($"{Signers}, from height {first} on"));
         if (facts.IdleTime is { } idle) sheet.Add("idle_time", $"{idle} s between blocks while there is nothing to confirm");
-        foreach (var allocation in facts.Allocations ?? []) sheet.Add("allocation", $"{sheet.Address(allocation.Address)} {Amount.Format(allocation.Amount)} {facts.Symbol}");
+        foreach (var allocation in facts.Allocations ?? [])
+            sheet.Add("allocation", $"{sheet.HandOut(Hash256.Parse(allocation.Address))} {Amount.Format(allocation.Amount)} {facts.Symbol}");
         foreach (var shared in (facts.Allocations ?? []).Where(allocation => allocation.Signers is not null).DistinctBy(one => one.Address))
-            shared.Signers!.WriteTo(sheet, "shared", $"sign for {sheet.Address(shared.Address)} at first");
+            shared.Signers!.WriteTo(sheet, "shared", $"sign for {sheet.HandOut(Hash256.Parse(shared.Address))} at first");
         var before = facts.Sealers;
         foreach (var change in facts.Changes)
         {

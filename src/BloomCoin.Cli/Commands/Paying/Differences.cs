@@ -14,11 +14,12 @@ internal static class Differences
     public static void Print(CommandContext context, IReadOnlyList<Payee> payees, OrderStatus? status)
     {
         if (status is not { State: OrderState.Paid or OrderState.PartlyPaid } || IsClosed(status)) return;
-        var sheet = new FactSheet(context.Error) { Symbol = context.Symbol };
+        var sheet = new FactSheet(context.Error) { Symbol = context.Symbol, Typed = context.Typed };
         foreach (var (address, paid, asked) in Rest.Compare(payees, status.Paid))
         {
             var (name, difference) = paid < asked ? ("less", asked - paid) : ("more", paid - asked);
-            sheet.Add(name, $"{address} {sheet.Coins(difference)}: paid {Amount.Format(paid)} under this id, asked {Amount.Format(asked)}");
+            var sums = $"paid {Amount.Format(paid)} under this id, asked {Amount.Format(asked)}";
+            sheet.Add(name, $"{sheet.HandOut(address)} {sheet.Coins(difference)}: {sums}");
         }
     }
 }

@@ -19,6 +19,9 @@ public sealed class PayCommand
         coins becomes final, the command pays again with other coins. It ends with 0 when the payment is final, however long that takes.
         Ctrl+C ends the wait, not the payment.
 
+        Each address must have its check letters: the upper and lower case in which its owner has handed it out. A payment that has begun
+        is continued without them.
+
         In a script, give each payment an --id, and repeat the command until it ends with 0: the network pays a key's id once. Without
         --id, a payment with a reference has an id that is derived from its payee, so a repeat pays nothing, and ends with 5. To pay the
         same again on purpose, add --again 2, the next time --again 3. To raise the fee of a waiting payment, repeat it with --fee-rate.
@@ -28,7 +31,7 @@ public sealed class PayCommand
         ways. If an id has paid only some rows and has ended, --rest pays the others, until the id of that rest is cancelled.
         """;
 
-    private const string Example = "bloom pay my.key 5914d7dd76d26e99bc263bc9fa339db314efd7b21db8913d218bbe78e393f4b4 1.5 --id refund-42";
+    private const string Example = "bloom pay my.key 5914D7dd76D26e99bc263BC9fA339dB314EfD7B21DB8913d218bBe78e393F4B4 1.5 --id refund-42";
 
     private readonly Argument<string> _keyFile = new("FILE")
     {
@@ -38,7 +41,7 @@ public sealed class PayCommand
 
     private readonly Argument<PaymentRequest?> _address = new("ADDRESS")
     {
-        Description = "The 64 hexadecimal digits of the address, a payment link that begins with bloom:, or the payee's key file.",
+        Description = "The address with its check letters, a payment link that begins with bloom:, or the payee's key file.",
         Arity = ArgumentArity.ZeroOrOne,
         CustomParser = RequestParser.Parse,
     };
@@ -86,6 +89,7 @@ public sealed class PayCommand
             + "With --id or --file, the exit code is 4 until it is final.",
     };
 
+    private readonly UncheckedOption _unchecked = new();
     private readonly DraftOption _draft = new();
     private readonly JsonOption _json = new();
 
@@ -100,7 +104,7 @@ public sealed class PayCommand
         {
             pay._keyFile, pay._address, pay._amount, pay._reference, pay._id, pay._again, pay._journal, pay._table, pay._rest,
             pay._columns.Address, pay._columns.Amount, pay._columns.Ignored, pay._yes, pay._fee, pay._rate, pay._dryRun, pay._wait,
-            pay._noWait, pay._draft, pay._json,
+            pay._noWait, pay._unchecked, pay._draft, pay._json,
         };
         command.Validators.Add(result =>
         {
@@ -173,6 +177,11 @@ public sealed class PayCommand
         if (parsed.GetValue(_again) is not null && parsed.GetValue(_id) is null && order?.Payees[0] is { Reference: null })
             return context.End(ExitCode.Unusable, "--again needs --id or a reference");
 
+        var plain = table is null ? UncheckedOption.In(parsed.GetResult(_address)!.Tokens[0].Value) : [];
+        var refused = UncheckedOption.Register(context, plain, parsed.GetValue(_unchecked));
+        var isNew = parsed.GetValue(_dryRun) || (parsed.GetValue(_id) is null && order?.Payees[0].Reference is null);
+        if (refused.Count > 0 && isNew) return UncheckedOption.Refuse(context, refused);
+
         var path = parsed.GetRequiredValue(_keyFile);
         if (parsed.GetValue(_draft) is { } target)
         {
@@ -180,7 +189,7 @@ public sealed class PayCommand
             {
                 var draft = new DraftPayment(context, wallet, ReadOptions(parsed), target);
                 return table is null
-                    ? draft.Write(order!, cancellation)
+                    ? draft.Write(order!, refused, cancellation)
                     : draft.WriteTable(api, table, _columns.Read(parsed), cancellation);
             }, cancellation);
         }
@@ -195,14 +204,15 @@ public sealed class PayCommand
             {
                 return context.End(ExitCode.Unusable, "nothing was sent, because this can mean two things. "
                     + $"To replace the key and keep its address and ids: bloom rekey {path} {payee}. "
-                    + $"To pay everything to another address, which does not get the ids: name {heir.Address} in place of {payee}");
+                    + $"To pay everything to another address, which does not get the ids: name {AddressText.Format(heir.Address)} "
+                    + $"in place of {payee}");
             }
 
             var session = (NodeApi api) => new PaySession(context, api, key, ReadOptions(parsed));
             var journal = parsed.GetValue(_id) is null ? null : _journal.Open(parsed, path);
             return await NodeCommand.Run(context, node, parsed, api => table is not null
                 ? new TablePayment(session(api), table, _columns.Read(parsed)).Run(cancellation)
-                : new SinglePayment(session(api), order!, journal).Run(cancellation), cancellation);
+                : new SinglePayment(session(api), order!, refused, journal).Run(cancellation), cancellation);
         }
     }
 
@@ -214,6 +224,7 @@ public sealed class PayCommand
         return new PayOptions(fee, parsed.GetValue(_dryRun), parsed.GetValue(_yes), !parsed.GetValue(_noWait), parsed.GetValue(_json))
         {
             Id = parsed.GetValue(_id),
+            AllowsUnchecked = parsed.GetValue(_unchecked),
             PaysRest = parsed.GetValue(_rest),
             KeyFile = parsed.GetRequiredValue(_keyFile),
             Count = parsed.GetValue(_again) ?? 1,

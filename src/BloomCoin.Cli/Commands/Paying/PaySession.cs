@@ -21,6 +21,9 @@ internal sealed record PayOptions(PaymentFee? Fee, bool IsDry, bool IsAgreed, bo
     /// <summary>Whether to pay only the rows that the id has not paid.</summary>
     public bool PaysRest { get; init; }
 
+    /// <summary>Whether addresses may lack their check letters.</summary>
+    public bool AllowsUnchecked { get; init; }
+
     /// <summary>The payer's key file, for the commands that a message advises.</summary>
     public required string KeyFile { get; init; }
 

@@ -11,8 +11,9 @@ namespace BloomCoin.Cli.Commands.Paying;
 /// <summary>bloom pay KEY ADDRESS AMOUNT: prints what the wallet makes of one order.</summary>
 /// <param name="session">The node, the key and the options.</param>
 /// <param name="payee">The order, without its fee.</param>
+/// <param name="refused">The payee's address if it lacks its letters, and is paid only if the id has begun.</param>
 /// <param name="journal">The journal of the ids that were paid without marks; null if there is none.</param>
-internal sealed class SinglePayment(PaySession session, WalletOrder payee, IPaymentJournal? journal)
+internal sealed class SinglePayment(PaySession session, WalletOrder payee, IReadOnlyList<UncheckedAddress> refused, IPaymentJournal? journal)
 {
     private readonly CommandContext _context = session.Context;
     private readonly PayOptions _options = session.Options;
@@ -36,6 +37,8 @@ internal sealed class SinglePayment(PaySession session, WalletOrder payee, IPaym
         using var wallet = session.OpenWallet(journal);
         try
         {
+            if (refused.Count > 0 && !UncheckedOption.HasBegun(_order, await wallet.Estimate(Id, _order, cancellation)))
+                return UncheckedOption.Refuse(_context, refused);
             if (_order.Payees[0] is { Reference: not null } to && to.Address == session.Key.Address)
                 session.Note("this pays the key's own address, which tills and shops do not count as a payment");
             if (_options.IsDry) return await DryRun(wallet, cancellation);

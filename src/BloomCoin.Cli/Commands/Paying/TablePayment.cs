@@ -27,6 +27,7 @@ internal sealed class TablePayment(PaySession session, string path, ColumnChoice
         var isAmbiguous = table.Ambiguities.Count > 0;
         if (table.Faults.Count > table.Ambiguities.Count || table.Payees.Count == 0) return table.Refuse(_context, path);
         var order = new WalletOrder(table.Payees) { Fee = _options.Fee, HasCheckedAddresses = true };
+        var refused = UncheckedOption.Register(_context, table.Unchecked, _options.AllowsUnchecked);
         var id = _options.IdOf(order);
         var whole = (Id: id, Order: order);
         try
@@ -40,16 +41,19 @@ internal sealed class TablePayment(PaySession session, string path, ColumnChoice
                 if (isAmbiguous) return table.Refuse(_context, path);
                 (id, var rest) = await wallet.FindRest(id, order, cancellation);
                 if (rest is null) return EndWithoutRest(id, order);
-                order = rest;
+                var unpaid = rest.Payees.Select(payee => payee.Address).ToHashSet();
+                (order, refused) = (rest, [.. refused.Where(one => unpaid.Contains(one.Address))]);
             }
 
             // Without a name, a table is only continued. Its payees cannot say whether a payment is meant again.
             var before = _options is { Id: null, IsDry: false } ? (await wallet.FindSeries(id, cancellation)).Orders[0] : null;
-            if (before?.State == OrderState.Unknown && !isAmbiguous) return await PayUnderNewName(cancellation);
+            if (before?.State == OrderState.Unknown && !isAmbiguous)
+                return refused.Count > 0 ? UncheckedOption.Refuse(_context, refused, path) : await PayUnderNewName(cancellation);
 
             // A payment that has begun settles the reading: the wallet continues it only with the same payees.
             var estimate = await wallet.Estimate(id, order, cancellation);
             if (isAmbiguous && estimate.Payees.Count == order.Payees.Count) return table.Refuse(_context, path);
+            if (refused.Count > 0 && !UncheckedOption.HasBegun(order, estimate)) return UncheckedOption.Refuse(_context, refused, path);
             if (before?.State != OrderState.Paid) return await Pay(wallet, table, id, order, estimate, cancellation);
             Print(await session.Pay(wallet, id, order, cancellation), id);
             return _context.End(ExitCode.MadeBefore, $"nothing was paid now, because the same table was paid{before.Block.Describe()}: "
@@ -134,7 +138,7 @@ internal sealed class TablePayment(PaySession session, string path, ColumnChoice
             foreach (var ambiguity in table.Ambiguities) session.Note($"{path} is continued as it was begun, despite {ambiguity}");
 
             // With --json, the output has only the document.
-            if (_options.AsJson) Summarise(new FactSheet(_context.Error) { Symbol = _context.Symbol }, table, estimate);
+            if (_options.AsJson) Summarise(new(_context.Error) { Symbol = _context.Symbol, Typed = _context.Typed }, table, estimate);
             else _context.Report(null, sheet => Summarise(sheet, table, estimate));
 
             // The money for the others may be the change of a transaction that has yet to be sent again, or that is lost.

@@ -88,14 +88,15 @@ public sealed class RekeyCommand
             return _context.End(ExitCode.Stopped, $"stopped, but a node may have the change: {Repeat}");
         }
 
-        var change = $"{_newPath} signs for {key.Address}";
+        var (address, signer) = (AddressText.Format(key.Address), AddressText.Format(key.PublicKey));
+        var change = $"{_newPath} signs for {address}";
         var note = $"{_oldPath} still signs for any other address that has it as a signer: replace it there with bloom signers";
         if (asJson) await _context.Error.WriteLineAsync($"bloom: {note}");
-        if (asJson) return _context.Report(change, new($"{key.Address}", $"{key.PublicKey}", _newPath), SigningJson.Default.RekeyFacts);
+        if (asJson) return _context.Report(change, new(address, signer, _newPath), SigningJson.Default.RekeyFacts);
         return _context.Report(change, sheet =>
         {
-            sheet.Add("address", sheet.Address(key.Address));
-            sheet.Add("key", sheet.Address(key.PublicKey));
+            sheet.Add("address", address);
+            sheet.Add("key", signer);
             sheet.Add("state", $"final: {_newPath} alone signs for the address, and {_oldPath} does not. Keep a copy of {_newPath}");
             sheet.Add("note", note);
         });
