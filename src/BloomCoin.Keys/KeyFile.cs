@@ -316,24 +316,3 @@ public static class KeyFile
 
 /// <summary>The address for which a key file signs, and its public key.</summary>
 internal sealed record KeyNames(Hash256 Address, Hash256 PublicKey);
-
-/// <summary>Finds out whom a file belongs to. .NET only has its permissions.</summary>
-internal static partial class FileOwner
-{
-    // From <linux/stat.h>. The structure has the same layout on all processors.
-    private const int EmptyPath = 0x1000, StructureBytes = 256, FieldsOffset = 0, UserOffset = 20, GroupOffset = 24;
-    private const uint UserAndGroup = 0x18;
-
-    /// <summary>Returns the group of a file that belongs to root; null for another owner, or if that is unknown.</summary>
-    public static uint? GroupIfRoot(SafeFileHandle file)
-    {
-        if (!OperatingSystem.IsLinux()) return null;
-        var status = new byte[StructureBytes];
-        return Query(file, "", EmptyPath, UserAndGroup, status) == 0
-            && (BitConverter.ToUInt32(status, FieldsOffset) & UserAndGroup) == UserAndGroup
-            && BitConverter.ToUInt32(status, UserOffset) == 0 ? BitConverter.ToUInt32(status, GroupOffset) : null;
-    }
-
-    [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int Query(SafeFileHandle file, string path, int flags, uint fields, byte[] status);
-}

@@ -38,8 +38,10 @@ internal sealed class WholeFile : IDisposable
     }
 
     /// <summary>Puts the content in place of the file.</summary>
-    public void Commit()
+    /// <param name="keepsAccess">Whether those who can read the replaced file can also read the new one. Otherwise it is private.</param>
+    public void Commit(bool keepsAccess)
     {
+        if (keepsAccess) FileOwner.CopyAccess(_path, Content.SafeFileHandle);
         DurableFile.Flush(Content);
         Content.Close();
         File.Move(Content.Name, _path, overwrite: true);

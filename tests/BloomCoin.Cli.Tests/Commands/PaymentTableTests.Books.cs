@@ -70,13 +70,11 @@ public sealed partial class PaymentTableTests
     }
 
     [Fact, Trait("Needs", "PostgreSQL"), Trait("Needs", "Sqlite3"), NeedsLinux("bash")]
-    public async Task A_load_into_SQLite_that_misses_any_part_of_the_file_loads_nothing_and_books_without_a_hash_continue()
+    public async Task A_load_into_SQLite_that_misses_any_part_of_the_file_loads_nothing_and_books_without_a_hash_are_refused()
     {
         await using var server = new PostgreSqlServer();
         using var page = await OpenPage(server);
         await page.Load();
-        await page.Run("sqlite3 books.db \"UPDATE loaded SET txid = '' WHERE kind = 'end'\"");
-        await page.Run("psql -Xqc \"UPDATE loaded SET txid = NULL WHERE kind = 'end'\"");
         AppendRewards(3, final: 3);
         await page.Run("bloom payments whole.csv --after 0");
 
@@ -89,6 +87,13 @@ public sealed partial class PaymentTableTests
         ];
         foreach (var fault in faults) Assert.NotEqual(0, (await page.Try($"{fault}\n{page.LoadSqlite}")).Code);
 
+        await page.Load();
+        await page.Run("sqlite3 books.db \"UPDATE loaded SET txid = '' WHERE kind = 'end'\"");
+        await page.Run("psql -Xqc \"UPDATE loaded SET txid = NULL WHERE kind = 'end'\"");
+        Assert.Equal((2, 2), await page.TryLoad());
+        Assert.Contains("--after 3: has no hash", (await page.Try(page.LoadSqlite)).Lines, StringComparison.Ordinal);
+
+        await page.Run("sqlite3 books.db 'DELETE FROM loaded'", "psql -Xqc 'DELETE FROM loaded'");
         await page.Load();
         Assert.Equal(["3|21"], await page.Ask("SELECT count(*), sum(units) FROM payments WHERE kind = 'reward';"));
     }

@@ -78,7 +78,9 @@ public static class BackupCommand
         using var file = new WholeFile(path);
         await using (var backup = await NodeBackup.Open(node.Reader, cancellation)) await backup.CopyToAsync(file.Content, cancellation);
         var label = await BackupLabel.Read(file.Content, Stream.Null, cancellation);
-        if (label.Height >= least) file.Commit();
+
+        // An empty file, as from touch, does not show that its readers are meant to have the node's whole database.
+        if (label.Height >= least) file.Commit(keepsAccess: !WholeFile.IsVacant(path));
         return label;
     }
 }

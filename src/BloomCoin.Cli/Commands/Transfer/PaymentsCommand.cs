@@ -19,6 +19,9 @@ public static class PaymentsCommand
 
     private const string Example = "bloom payments march.csv --from 2026-03-01 --to 2026-03-31";
 
+    private const string NoHash = "has no hash, so no node can check that your books are of its chain: "
+        + "keep a copy of the books, empty them, and load them again";
+
     private const int BufferLength = 64 * 1024;
 
     public static Command Create(CommandContext context, NodeOption node)
@@ -50,7 +53,8 @@ public static class PaymentsCommand
     private static TablePosition? ParsePosition(ArgumentResult result)
     {
         var text = result.Tokens[0].Value.Trim();
-        if (!TablePosition.TryParse(text, out var position)) result.AddError($"--after {text} is not {TablePosition.Form}");
+        if (!TablePosition.TryParse(text, out var position))
+            result.AddError($"--after {text} {(text.EndsWith(':') ? NoHash : $"is not {TablePosition.Form}")}");
         return position;
     }
 
@@ -76,7 +80,7 @@ public static class PaymentsCommand
                 }
             }
 
-            file.Commit();
+            file.Commit(keepsAccess: true);
             return context.End(ExitCode.Done, Invariant($"wrote {rows} {(rows == 1 ? "row" : "rows")} through height {height} to {path}"));
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
