@@ -113,6 +113,22 @@ public sealed class RequestBodyTests : ITransactionsClient, IAsyncLifetime
 
     private static Task Send(Socket socket, string text) => new NetworkStream(socket).WriteAsync(Encoding.ASCII.GetBytes(text)).AsTask();
 
+    private static byte[] MakeBody(int length, int? chunk)
+    {
+        var content = Encoding.ASCII.GetBytes($"{{{new string(' ', length - 2)}}}");
+        if (chunk is not { } size) return content;
+        using var body = new MemoryStream();
+        foreach (var part in content.Chunk(size))
+        {
+            body.Write(Encoding.ASCII.GetBytes($"{part.Length:x}\r\n"));
+            body.Write(part);
+            body.Write("\r\n"u8);
+        }
+
+        body.Write("0\r\n\r\n"u8);
+        return body.ToArray();
+    }
+
     private static async Task<int> ReadStatus(Socket socket)
     {
         using var answer = new StreamReader(new NetworkStream(socket));
@@ -122,11 +138,10 @@ public sealed class RequestBodyTests : ITransactionsClient, IAsyncLifetime
     /// <summary>Sends an empty JSON object of a length, and returns the status.</summary>
     private async Task<int> Post(RouteEndpoint route, int length, int? chunk)
     {
+        // The body is ready before the request begins, because the node closes a connection on which none arrives for 5 s.
+        var body = chunk is null && length > LimitOf(route) ? [] : MakeBody(length, chunk);   // such a length is refused at once
         using var socket = await Begin(route, chunk is null ? $"Content-Length: {length}" : "Transfer-Encoding: chunked");
-        var body = $"{{{new string(' ', length - 2)}}}";
-        if (chunk is { } size)
-            body = $"{string.Concat(body.Chunk(size).Select(part => $"{part.Length:x}\r\n{new string(part)}\r\n"))}0\r\n\r\n";
-        if (chunk is not null || !(length > LimitOf(route))) await Send(socket, body);   // a length that is too great is refused at once
+        await new NetworkStream(socket).WriteAsync(body, TestContext.Current.CancellationToken);
         return await ReadStatus(socket);
     }
 
