@@ -6,7 +6,6 @@ using BloomCoin.Testing;
 using BloomCoin.Testing.Processes;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 
 namespace BloomCoin.Benchmarks;
@@ -23,12 +22,10 @@ internal sealed class NodeUnderTest : IDisposable
 
     private readonly NodePorts _ports = NodePorts.Free();
     private readonly ChildProcess _process;
-    private readonly bool _isBaseline;
     private IHost? _app;
 
     private NodeUnderTest(string[] program, IEnumerable<string> arguments)
     {
-        _isBaseline = program.Contains(Environment.GetEnvironmentVariable("BLOOM_BENCH_BASELINE"), StringComparer.Ordinal);
         _process = ChildProcess.StartMeasured(
             "the node",
             [
@@ -133,7 +130,6 @@ internal sealed class NodeUnderTest : IDisposable
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
         builder.Services.AddBloomCoinClient(
             new ConfigurationBuilder().AddInMemoryCollection([new("Bloom:Client:Gateways:0", $"127.0.0.1:{ClientPort}")]).Build());
-        if (_isBaseline) builder.Services.RemoveAll<IOutgoingGrainCallFilter>();   // it may not read the network that a call names
         _app = builder.Build();
         await _app.StartAsync();
         return _app.Services;

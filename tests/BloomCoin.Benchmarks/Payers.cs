@@ -12,8 +12,6 @@ internal sealed class Payers : IDisposable
 
     public const int Count = 1000;
 
-    private static readonly bool UsesMarks = Environment.GetEnvironmentVariable("BLOOM_BENCH_MARKS") != "no";
-
     private readonly PrivateKey[] _keys = [.. Enumerable.Range(0, Count).Select(_ => PrivateKey.Generate())];
 
     /// <summary>The outputs that each owner can spend, oldest first.</summary>
@@ -24,13 +22,12 @@ internal sealed class Payers : IDisposable
 
     /// <summary>Defines a network whose coins belong to the first owner.</summary>
     public Payers(
-        IEnumerable<PrivateKey> sealers, DateTimeOffset since, uint blockTime = 5, int? quorum = null, uint? minBlockTimeMs = null,
-        bool hasMarks = true)
+        IEnumerable<PrivateKey> sealers, DateTimeOffset since, uint blockTime = 5, int? quorum = null, uint? minBlockTimeMs = null)
     {
         Network = ChainParameters.Sealed(new NetworkDefinition("bench", (uint)since.ToUnixTimeSeconds(), blockTime, [.. sealers.Select(key => key.Address)], [], [])
         {
             Quorum = quorum,
-            HasClaims = hasMarks && UsesMarks,
+            HasClaims = true,
             MinBlockTimeMs = minBlockTimeMs,
             Reward = Rewards.At(1),
             Allocations = [.. Enumerable.Repeat(new TransactionOutput(Constants.MaxAmount / 100, _keys[0].Address), 100)],
@@ -98,9 +95,9 @@ internal sealed class Payers : IDisposable
     /// <summary>Returns the next payments.</summary>
     public IEnumerable<Transaction> Pay(int count) => Enumerable.Range(0, count).Select(_ => Pay());
 
-    /// <summary>Returns a mark that looks as random as a wallet's; none with BLOOM_BENCH_MARKS=no, which an older node needs.</summary>
-    public static TransactionOutput[] MarkOf(OutPoint spent) =>
-        UsesMarks ? [new(0, DoubleSha256.Of([.. spent.TxId.ToArray(), .. BitConverter.GetBytes(spent.Index)]))] : [];
+    /// <summary>Returns a mark that looks as random as a wallet's.</summary>
+    public static TransactionOutput MarkOf(OutPoint spent) =>
+        new(0, DoubleSha256.Of([.. spent.TxId.ToArray(), .. BitConverter.GetBytes(spent.Index)]));
 
     public void Dispose() => Array.ForEach(_keys, key => key.Dispose());
 
@@ -109,8 +106,7 @@ internal sealed class Payers : IDisposable
     private Transaction Pay(PrivateKey key, Queue<(OutPoint Output, ulong Amount)> coins, Hash256 to, ulong price)
     {
         var (output, amount) = coins.Dequeue();
-        TransactionOutput[] outputs =
-            [.. Network.Definition!.HasClaims ? MarkOf(output) : [], new(price, to), new(amount - price - Fee, key.Address)];
+        TransactionOutput[] outputs = [MarkOf(output), new(price, to), new(amount - price - Fee, key.Address)];
         var payment = key.Sign(Transaction.Create([new(output, default)], outputs));
         coins.Enqueue((new(payment.Id, (uint)outputs.Length - 1), amount - price - Fee));
         return payment;

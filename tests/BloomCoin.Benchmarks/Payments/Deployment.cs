@@ -32,7 +32,7 @@ internal sealed class Deployment : IAsyncDisposable
         (_agents, _program) = (plan.Agents, plan.Baseline is null ? NodeUnderTest.Program : ["dotnet", plan.Baseline]);
         _keys = [.. Enumerable.Range(0, plan.Sealers).Select(_ => PrivateKey.Generate())];
         int? quorum = plan.HasVotes ? NetworkDefinition.SmallestQuorum(plan.Sealers) : null;
-        Payers = new Payers(_keys, TimeProvider.System.GetUtcNow(), plan.BlockTime, quorum, plan.MinBlockTimeMs, plan.Baseline is null);
+        Payers = new Payers(_keys, TimeProvider.System.GetUtcNow(), plan.BlockTime, quorum, plan.MinBlockTimeMs);
         File.WriteAllText(NetworkFile, Payers.Network.Definition!.ToJson());
         FirstStartFile.Create(_folder.FullName, Payers.Network.GenesisHash);
     }

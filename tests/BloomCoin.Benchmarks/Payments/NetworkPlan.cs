@@ -14,7 +14,7 @@ internal sealed record NetworkPlan(int Sealers, uint? MinBlockTimeMs = null, Tim
 
     public bool HasVotes { get; init; } = true;
 
-    /// <summary>The BloomCoin.Node.dll of an earlier release, which gets payments without marks; null for this build.</summary>
+    /// <summary>The BloomCoin.Node.dll of an earlier release; null for this build.</summary>
     public string? Baseline { get; init; }
 
     /// <summary>What gets the sealers' keys; null if the keys stay in their files.</summary>

@@ -190,7 +190,7 @@ internal static class AgedBenchmark
             var shop = _shops[_random.Next(5) == 0 ? 0 : _random.Next(1, Shops)];
             var price = (ulong)_random.Next(1, 10_000) * 1000;
             var change = new TransactionOutput(customer.Coin.Amount - price, customer.Coin.Address);
-            TransactionOutput[] outputs = [.. Payers.MarkOf(customer.At), new(price, shop), change];
+            TransactionOutput[] outputs = [Payers.MarkOf(customer.At), new(price, shop), change];
             var payment = Transaction.Create([new(customer.At, Bytes(TransactionInput.SignatureLength))], outputs);
             customer = (new OutPoint(payment.Id, (uint)outputs.Length - 1), change);
             return payment;
