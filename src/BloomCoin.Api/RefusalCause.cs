@@ -1,7 +1,7 @@
 namespace BloomCoin.Api;
 
 /// <summary>
-/// The causes of refusals that a program may repeat. An answer has its cause in the header <see cref="Header"/>, and in the field
+/// The causes of refusals that a program can act on. An answer has its cause in the header <see cref="Header"/>, and in the field
 /// <see cref="Field"/> of its problem details.
 /// </summary>
 public static class RefusalCause
@@ -20,4 +20,9 @@ public static class RefusalCause
 
     /// <summary>The signatures are not those of the signers that the payer has on this node. Look the signers up, and sign again.</summary>
     public const string WrongSigners = "wrong_signers";
+
+    /// <summary>
+    /// The node has another final block at the height of a position. The status is 409. Without this cause, the node may only be behind.
+    /// </summary>
+    public const string PositionGone = "position_gone";
 }

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Collections.ObjectModel;
+using System.ComponentModel;
 using System.Security.Cryptography;
 using BloomCoin.Chain.Amendments;
 
@@ -194,6 +195,11 @@ public sealed record NetworkDefinition(
     /// <param name="json">The contents of the file, in UTF-8, or in the encoding of its byte order mark.</param>
     /// <exception cref="FormatException">The file is not a valid definition. The message names the field and what is accepted.</exception>
     public static NetworkDefinition Parse(ReadOnlySpan<byte> json) => NetworkFile.Read(json);
+
+    /// <summary>Reads the definition that a node has sent, and skips the fields of later releases. It may give another genesis hash.</summary>
+    /// <exception cref="FormatException">A known field is not valid.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public static NetworkDefinition ParseKnownFields(ReadOnlySpan<byte> json) => NetworkFile.Read(json, skipsUnknown: true);
 
     /// <summary>Returns the definition file with all that nodes need.</summary>
     public string ToJson() => NetworkFile.Write(this);

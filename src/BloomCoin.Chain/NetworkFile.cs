@@ -27,22 +27,22 @@ internal static class NetworkFile
 
     /// <remarks>Returns the same definition for the same file: to check 2 000 allocations takes seconds.</remarks>
     /// <exception cref="FormatException">The file is not a valid definition. The message names the field, its value and what is accepted.</exception>
-    public static NetworkDefinition Read(ReadOnlySpan<byte> json)
+    public static NetworkDefinition Read(ReadOnlySpan<byte> json, bool skipsUnknown = false)
     {
-        if (_last is { } last && json.SequenceEqual(last.Json)) return last.Definition;
-        var definition = Parse(json);
-        _last = new KnownFile(json.ToArray(), definition);
+        if (_last is { } last && (skipsUnknown || !last.MayHaveUnknown) && json.SequenceEqual(last.Json)) return last.Definition;
+        var definition = Parse(json, skipsUnknown);
+        _last = new KnownFile(json.ToArray(), definition, skipsUnknown);
         return definition;
     }
 
-    private static NetworkDefinition Parse(ReadOnlySpan<byte> json)
+    private static NetworkDefinition Parse(ReadOnlySpan<byte> json, bool skipsUnknown)
     {
         var text = TextFile.Decode(json);
         if (string.IsNullOrWhiteSpace(text)) throw new FormatException("the file is empty");
         try
         {
             using var file = JsonDocument.Parse(text, Lenient);
-            return Read(file.RootElement);
+            return Read(file.RootElement, skipsUnknown);
         }
         catch (JsonException exception)
         {
@@ -92,19 +92,20 @@ internal static class NetworkFile
         change.AddsClaims ? true : null,
         change.AddsSigners ? true : null);
 
-    private static NetworkDefinition Read(JsonElement file)
+    private static NetworkDefinition Read(JsonElement file, bool skipsUnknown)
     {
         var fields = new Fields(
             file, "", ["name", "genesisTime", "blockTime", "sealers"],
             ["changes", "seeds", "reward", "allocations", "idleTime", "symbol", "quorum", "feeRate", "members", "minBlockTimeMs", "claims",
-                "signers"]);
+                "signers"],
+            skipsUnknown);
         var genesisTime = ReadNumber(fields["genesisTime"], "genesisTime", 0, uint.MaxValue, $"0 to {uint.MaxValue} seconds since 1970, as a whole number");
         var blockTime = ReadNumber(fields["blockTime"], "blockTime", NetworkDefinition.MinBlockTime, NetworkDefinition.MaxBlockTime, $"{NetworkDefinition.MinBlockTime} to {NetworkDefinition.MaxBlockTime} seconds, as a whole number");
         var sealers = ReadSealers(fields["sealers"], "sealers");
         var quorum = ReadQuorum(fields, "", sealers.Length);
-        var changes = ReadChanges(fields["changes"], sealers, quorum);
+        var changes = ReadChanges(fields["changes"], sealers, quorum, skipsUnknown);
         var reward = ReadReward(fields, "");
-        var (allocations, firstSigners) = ReadAllocations(fields["allocations"]);
+        var (allocations, firstSigners) = ReadAllocations(fields["allocations"], skipsUnknown);
         var hasSigners = ReadRule(fields, "", "signers");
         if (firstSigners.Count > 0 && !hasSigners) throw new FormatException("signers is missing: allocations with signers need it");
         if (allocations.Count > 0 && reward is null) throw new FormatException("reward is missing: allocations need it; 0 creates no further coins");
@@ -126,21 +127,22 @@ internal static class NetworkFile
                 fields["idleTime"], "idleTime", blockTime, NetworkDefinition.MaxIdleTime, $"the blockTime ({blockTime}) to {NetworkDefinition.MaxIdleTime} seconds, as a whole number"),
             Symbol = fields.Has("symbol") ? ReadText(fields["symbol"], "symbol", IsSymbol, $"1 to {MaxSymbolLength} of A-Z and 0-9, a letter first") : NetworkDefinition.DefaultSymbol,
         };
-        return name is not ("mainnet" or "devnet") || Write(definition) == Write(NetworkDefinition.Devnet)   // as a node exports it
+        return skipsUnknown || name is not ("mainnet" or "devnet")
+            || Write(definition) == Write(NetworkDefinition.Devnet)   // as a node exports it
             ? definition
             : throw Wrong("name", fields["name"], "a name that is not built in");
     }
 
-    private static List<SealerChange> ReadChanges(JsonElement list, Hash256[] sealers, int? quorum)
+    private static List<SealerChange> ReadChanges(JsonElement list, Hash256[] sealers, int? quorum, bool skipsUnknown)
     {
         var changes = new List<SealerChange>();
         foreach (var (entry, field) in ReadList(list, "changes"))
         {
             var path = field + ".";
-            var fields = new Fields(entry, path, ["height"], [.. Changeable, "amendment"]);
+            var fields = new Fields(entry, path, ["height"], [.. Changeable, "amendment"], skipsUnknown);
             var least = changes.Count == 0 ? 2 : changes[^1].Height + 1L;
             var height = ReadNumber(fields["height"], $"{path}height", least, int.MaxValue, "heights above 1, in ascending order");
-            if (!Changeable.Any(fields.Has))
+            if (!skipsUnknown && !Changeable.Any(fields.Has))
                 throw new FormatException($"{field} changes nothing; accepted: {string.Join(", ", Changeable)}");
             if (fields.Has("sealers")) sealers = ReadSealers(fields["sealers"], $"{path}sealers");
             var change = new SealerChange((int)height, sealers)
@@ -196,7 +198,7 @@ internal static class NetworkFile
         ? ReadCoins(fields["reward"], path + "reward", 0, NetworkDefinition.MaxReward, $"0 to {NetworkDefinition.MaxReward / Constants.UnitsPerBloom} coins with up to 8 decimals")
         : null;
 
-    private static (List<TransactionOutput>, Dictionary<Hash256, SignerSet>) ReadAllocations(JsonElement list)
+    private static (List<TransactionOutput>, Dictionary<Hash256, SignerSet>) ReadAllocations(JsonElement list, bool skipsUnknown)
     {
         var firstSigners = new Dictionary<Hash256, SignerSet>();
         var (allocations, sum, known) = (new List<TransactionOutput>(), 0ul, new Dictionary<string, Hash256>(StringComparer.Ordinal));
@@ -204,7 +206,7 @@ internal static class NetworkFile
             throw new FormatException($"allocations = {count} entries; accepted: at most {NetworkDefinition.MaxAllocations}");
         foreach (var (entry, field) in ReadList(list, "allocations"))
         {
-            var allocation = new Fields(entry, field + ".", ["address", "amount"], ["signers"]);
+            var allocation = new Fields(entry, field + ".", ["address", "amount"], ["signers"], skipsUnknown);
             var text = ReadText(allocation["address"], $"{field}.address", _ => true, "an address");
             if (!known.TryGetValue(text, out var address))   // checking an address takes a millisecond
             {
@@ -215,7 +217,7 @@ internal static class NetworkFile
             sum += amount;
             allocations.Add(new TransactionOutput(amount, address));
             if (!allocation.Has("signers")) continue;
-            var signers = ReadSigners(allocation["signers"], $"{field}.signers");
+            var signers = ReadSigners(allocation["signers"], $"{field}.signers", skipsUnknown);
             if (!signers.Equals(firstSigners.GetValueOrDefault(address)) && signers.DeriveAddress() is var derived && derived != address)
                 throw Wrong($"{field}.address", allocation["address"], $"{derived}, the address of its signers");
             firstSigners[address] = signers;
@@ -231,9 +233,9 @@ internal static class NetworkFile
             $"allocations = {ToCoins(sum)} coins together; accepted: at most {NetworkDefinition.MaxAllocated / Constants.UnitsPerBloom}");
     }
 
-    private static SignerSet ReadSigners(JsonElement value, string field)
+    private static SignerSet ReadSigners(JsonElement value, string field, bool skipsUnknown)
     {
-        var fields = new Fields(value, field + ".", ["threshold", "keys"], []);
+        var fields = new Fields(value, field + ".", ["threshold", "keys"], [], skipsUnknown);
         var keys = ReadKeys(fields["keys"], $"{field}.keys", 1, SignerSet.MaxKeys);
         return new SignerSet((int)ReadNumber(fields["threshold"], $"{field}.threshold", 1, keys.Length, $"1 to {keys.Length}"), keys);
     }
@@ -329,20 +331,21 @@ internal static class NetworkFile
 
     private static string[] ToText(IEnumerable<Hash256> sealers) => [.. sealers.Select(sealer => sealer.ToString())];
 
-    private sealed record KnownFile(byte[] Json, NetworkDefinition Definition);
+    private sealed record KnownFile(byte[] Json, NetworkDefinition Definition, bool MayHaveUnknown);
 
     /// <summary>The fields of a JSON object. An optional field that is missing is undefined.</summary>
     private sealed class Fields
     {
         private readonly Dictionary<string, JsonElement> _values = new(StringComparer.Ordinal);
 
-        public Fields(JsonElement value, string path, string[] required, string[] optional)
+        public Fields(JsonElement value, string path, string[] required, string[] optional, bool skipsUnknown)
         {
             var accepted = string.Join(", ", required.Concat(optional));
             if (value.ValueKind != JsonValueKind.Object) throw new FormatException($"{(path.Length == 0 ? "the file" : path[..^1])} = {Show(value)}; accepted: an object in {{ }} with {accepted}");
             foreach (var field in value.EnumerateObject())
             {
-                if (!required.Contains(field.Name) && !optional.Contains(field.Name)) throw new FormatException($"{path}{Show(field.Name)} is not a field; accepted: {accepted}");
+                if (!skipsUnknown && !required.Contains(field.Name) && !optional.Contains(field.Name))
+                    throw new FormatException($"{path}{Show(field.Name)} is not a field; accepted: {accepted}");
                 if (!_values.TryAdd(field.Name, field.Value)) throw new FormatException($"{path}{field.Name} is there twice; accepted: one value");
             }
 

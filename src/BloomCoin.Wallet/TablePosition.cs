@@ -20,8 +20,11 @@ public readonly record struct TablePosition(int Height, Hash256? Block) : ITextV
     [EditorBrowsable(EditorBrowsableState.Never)]
     public const string Form = "a height, or the HEIGHT:HASH of a table's last row";
 
-    /// <summary>The position before the first block. Its text is -1.</summary>
-    public static TablePosition Start => new(-1, null);
+    /// <summary>The position before the first block, which is also the default value. Its text is -1.</summary>
+    public static TablePosition Start => default;
+
+    /// <summary>The height of the block; -1 before the first block.</summary>
+    public int Height { get => ~field; init => field = ~value; } = ~Height;   // inverted, so that a field of zero means -1
 
     static string ITextValue<TablePosition>.Form => Form;
 

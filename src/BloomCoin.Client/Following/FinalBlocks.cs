@@ -38,7 +38,7 @@ public static class FinalBlocks
         async Task<bool> Wait()
         {
             var position = await node.Events.GetPosition(CancellationToken.None);
-            if (await node.Chain.ListBlocks(height + 1, 1, CancellationToken.None) is [var next] && BlockReading.IsFinal(next)) return true;
+            if (await node.Chain.ListBlocks(height + 1, 1, CancellationToken.None) is [var next] && next.CountsAsFinal()) return true;
             await WaitForBlock(node, position, CancellationToken.None);
             return false;
         }
@@ -75,7 +75,7 @@ public static class FinalBlocks
         while (block.Height < end)
         {
             var listed = await chain.ListBlocks(block.Height + 1, Math.Min(BlockReading.MaxBatch, end - block.Height), cancellation);
-            var summaries = listed.TakeWhile(BlockReading.IsFinal).ToArray();
+            var summaries = listed.TakeWhile(FinalityRule.CountsAsFinal).ToArray();
             if (summaries.Length == 0) yield break;
             var hashes = Array.ConvertAll(summaries, summary => BlockHeader.HashOf(summary.Header));
             for (var read = 0; read < hashes.Length;)

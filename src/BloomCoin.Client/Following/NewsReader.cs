@@ -121,7 +121,7 @@ internal sealed class NewsReader(IBloomClient node, FollowedAddresses followed, 
     {
         var (start, tip) = (followed.FirstOpen, followed.Tip.Height);
         var blocks = start > tip ? [] : await node.Chain.ListBlocks(start, tip - start + 1, end);
-        return blocks.LastOrDefault(BlockReading.IsFinal) is { } final
+        return blocks.LastOrDefault(FinalityRule.CountsAsFinal) is { } final
             && followed.TrySetFinal(new NamedBlock(final.Height, BlockHeader.HashOf(final.Header)));
     }
 

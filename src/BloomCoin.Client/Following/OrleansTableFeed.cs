@@ -2,24 +2,33 @@ using System.Runtime.CompilerServices;
 using BloomCoin.Chain;
 using BloomCoin.Client.Reading;
 using BloomCoin.Wallet;
+using BloomCoin.Wallet.Reading;
 
 namespace BloomCoin.Client;
 
 /// <summary>Follows the table of all payments through the grains of a node, page by page. It hands on only whole pages.</summary>
 internal static class OrleansTableFeed
 {
-    public static IAsyncEnumerable<PaymentRow> Read(IBloomClient node, TablePosition after, CancellationToken cancellation) =>
-        EventsClient.OutagesOf(node.Events)
-            .Follow(_ => Task.FromResult(after), start => ReadPages(node, start, default), page => page[^1].Position!.Value, cancellation)
+    public static IAsyncEnumerable<PaymentRow> Read(
+        IBloomClient node, TablePosition after, TimeProvider time, CancellationToken cancellation)
+    {
+        var missing = new MissingBlock(time);
+        return EventsClient.OutagesOf(node.Events)
+            .Follow(
+                _ => Task.FromResult(after), start => ReadPages(node, start, missing, time, default), page => page[^1].Position!.Value,
+                cancellation)
             .SelectMany(page => page);
+    }
 
     private static async IAsyncEnumerable<List<PaymentRow>> ReadPages(
-        IBloomClient node, TablePosition after, [EnumeratorCancellation] CancellationToken cancellation)
+        IBloomClient node, TablePosition after, MissingBlock missing, TimeProvider time,
+        [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var (source, time) = (new NodeSource(node), TimeProvider.System);
+        var source = new NodeSource(node);
         while (true)
         {
             var end = await node.Chain.FindPageEnd(after, int.MaxValue, cancellation);
+            if (end is not null) missing.Reset();
             if (end?.Position == after)
             {
                 await FinalBlocks.WaitForNext(node, after.Height, cancellation);
@@ -31,8 +40,17 @@ internal static class OrleansTableFeed
             }
             else
             {
-                await TableEnds.Check(node, after, time, cancellation);
-                EventsClient.OutagesOf(node.Events).LogWait($"the node cannot continue the table of payments after {after} yet");
+                var reason = $"the node cannot continue the table of payments after {after} yet";
+                try
+                {
+                    await TableEnds.Check(node, after, time, beforePause: null, cancellation);
+                }
+                catch (ChainReorganisedException refusal) when (missing.MayRepeat(refusal.IsProven))
+                {
+                    reason = refusal.Message;
+                }
+
+                EventsClient.OutagesOf(node.Events).LogWait(reason);
                 await CatchUp.Of(node, time).WaitToAskAgain(cancellation);
             }
         }

@@ -89,12 +89,12 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
         var last = position.Block is { } block ? new NamedBlock(position.Height, block) : (NamedBlock?)null;
         var final = finalBlock is { } hash ? new NamedBlock(position.Final, hash)
             : last?.Height == position.Final ? last.Value
-            : new NamedBlock(position.Final, await node.Chain.FindHashAt(position.Final, cancellation) ?? throw await Refuse());
+            : new NamedBlock(position.Final, await node.Chain.FindHashAt(position.Final, cancellation) ?? throw await Refuse(null));
         if (await node.Chain.FindHashAt(final.Height, cancellation) != final.Hash && await FindUndone(final, cancellation) is null)
-            throw await Refuse();
+            throw await Refuse(final.Hash);
         return PaymentPosition.Of(final, last?.Height > final.Height ? last.Value : final, unsettled);
 
-        Task<ChainReorganisedException> Refuse() => node.Chain.DescribeMissing(position.Final, cancellation);
+        Task<ChainReorganisedException> Refuse(Hash256? missing) => node.Chain.DescribeMissing(position.Final, missing, cancellation);
     }
 
     public async IAsyncEnumerable<PaymentNews> Read(PaymentPosition? after, [EnumeratorCancellation] CancellationToken cancellation)
@@ -228,7 +228,7 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
     /// <summary>Returns false while the node has a rival of the last block that is not final, and so may still lose.</summary>
     private async Task<bool> HasDecidedLastBlock(CancellationToken cancellation) =>
         await node.Chain.ListBlocks(_last.Height, 1, cancellation) is not [var block]
-        || BlockHeader.HashOf(block.Header) == _last.Hash || BlockReading.IsFinal(block);
+        || BlockHeader.HashOf(block.Header) == _last.Hash || block.CountsAsFinal();
 
     /// <summary>Waits for a state of the chain. Returns false after <see cref="CatchUpTimeout"/>.</summary>
     private async Task<bool> WaitUntil(Func<CancellationToken, Task<bool>> isReached, CancellationToken cancellation)
@@ -267,7 +267,8 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
             {
                 // If the node has never had the block, the position says what was in it.
                 var block = await FindUndone(last, cancellation);
-                if (block is null && last.Height <= final.Height) throw await node.Chain.DescribeMissing(final.Height, cancellation);
+                if (block is null && last.Height <= final.Height)
+                    throw await node.Chain.DescribeMissing(final.Height, final.Hash, cancellation);
                 var undone = (block?.Transactions ?? []).Skip(1).Where(Pays).ToList();
                 var payers = await SpentOutputs.FindPayers(node, undone.FindAll(IsLabelled), cancellation);
                 lost.AddRange(undone.SelectMany(one => PaymentsIn(one, payers.GetValueOrDefault(one.Id), PaymentState.Undone)));

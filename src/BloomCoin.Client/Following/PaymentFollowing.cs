@@ -36,11 +36,12 @@ public static class PaymentFollowing
     /// <param name="after">The last position that was committed; null to begin with the first block.</param>
     /// <param name="cancellation">Ends the enumeration.</param>
     /// <exception cref="ChainReorganisedException">
-    /// A current node lacks the block of the position: it is on another network, or final blocks were lost or undone.
+    /// A current node has another final block in place of the position's, or has lacked that block for 160 s: it is on another network, or
+    /// final blocks were lost or undone.
     /// </exception>
     public static IAsyncEnumerable<PaymentRow> FollowAllPayments(
         this IBloomClient node, TablePosition? after = null, CancellationToken cancellation = default) =>
-        OrleansTableFeed.Read(node, after ?? TablePosition.Start, cancellation);
+        OrleansTableFeed.Read(node, after ?? TablePosition.Start, TimeProvider.System, cancellation);
 
     internal static IAsyncEnumerable<PaymentNews> FollowThroughOutages(
         this IBloomClient node, Hash256 address, PaymentPosition? after, CancellationToken cancellation) =>

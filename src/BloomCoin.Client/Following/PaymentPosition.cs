@@ -154,13 +154,22 @@ internal static class BlockHashes
         await chain.ListBlocks(height, 1, cancellation) is [var block] ? BlockHeader.HashOf(block.Header) : null;
 
     /// <summary>Returns the refusal of a position whose final block the node lacks.</summary>
-    public static async Task<ChainReorganisedException> DescribeMissing(this IChainClient chain, int height, CancellationToken cancellation)
+    public static async Task<ChainReorganisedException> DescribeMissing(
+        this IChainClient chain, int height, Hash256? block, CancellationToken cancellation)
     {
+        var other = (await chain.ListBlocks(height, 1, cancellation)).FirstOrDefault();
         var tip = (await chain.GetTip(cancellation)).Height;
-        var reason = tip < height
-            ? string.Create(CultureInfo.InvariantCulture, $"this node's chain ends at block {tip}: it is behind, or it was restored")
-            : "this node has another block there: it is on another network, or final blocks were lost in a restore";
-        return new(string.Create(CultureInfo.InvariantCulture, $"the position is after the final block {height}, and {reason}"));
+
+        // Without sealers, a node that is cut off can have a block that the others have dropped.
+        var isProven = block is not null && other is { Height: 0 } or { Confirmations.IsFinal: true }
+            && BlockHeader.HashOf(other.Header) != block;
+        var reason = isProven ? "this node has another block there: it is on another network, or final blocks were lost in a restore"
+            : tip < height ? FormattableString.Invariant($"this node's chain ends at block {tip}: it is behind, or it was restored")
+            : "this node has no such final block: it is behind, it was restored, or it is on another network";
+        return new(string.Create(CultureInfo.InvariantCulture, $"the position is after the final block {height}, and {reason}"))
+        {
+            IsProven = isProven,
+        };
     }
 
     /// <summary>Returns the blocks at ascending heights, without those above the tip. Heights that are close share a call.</summary>

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Runtime.CompilerServices;
-using System.Text;
 using BloomCoin.Abstractions;
 using BloomCoin.Api;
 using BloomCoin.Chain;
@@ -84,7 +83,7 @@ internal class OrleansWalletNode(IBloomClient node) : IWalletNode
     }
 
     public async Task<bool> IsFinal(int height, CancellationToken cancellation) =>
-        await Translate(node.Chain.ListBlocks(height, 1, cancellation)) is [{ Confirmations: null or { IsFinal: true } }];
+        await Translate(node.Chain.ListBlocks(height, 1, cancellation)) is [var block] && block.CountsAsFinal();
 
     public async Task<ulong?> FindFee(Transaction transaction, CancellationToken cancellation) =>
         TransactionFacts.Of(transaction, (await Translate(SpentOutputs.Resolve(node, [transaction], cancellation)))[0].Spent).Fee;
@@ -185,18 +184,7 @@ internal class OrleansWalletNode(IBloomClient node) : IWalletNode
         }
     }
 
-    private async Task<NetworkDefinition?> FindDefinition(CancellationToken cancellation)
-    {
-        try
-        {
-            var json = (await Translate(node.Chain.GetAmendments(cancellation))).Definition;
-            return json is null ? null : NetworkDefinition.Parse(Encoding.UTF8.GetBytes(json));
-        }
-        catch (FormatException)
-        {
-            return null;   // the definition of a newer node may have unknown fields
-        }
-    }
+    private Task<NetworkDefinition?> FindDefinition(CancellationToken cancellation) => Translate(node.Chain.FindDefinition(cancellation));
 
     /// <summary>Makes the wallet ask again, because the missing blocks may bring its money.</summary>
     private async Task ThrowIfBehind(CancellationToken cancellation)

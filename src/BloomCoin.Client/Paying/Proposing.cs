@@ -18,8 +18,7 @@ internal static class Proposing
     public static async Task<ApprovalReport> Propose(
         this IChainClient chain, NetworkChange change, CancellationToken cancellation = default)
     {
-        var view = await chain.GetAmendments(cancellation);
-        var network = view.Definition is { } file ? NetworkDefinition.Parse(System.Text.Encoding.UTF8.GetBytes(file)) : null;
+        var network = await chain.FindDefinition(cancellation);
         if (AmendmentRules.FindList(network) is not { } list) return new ApprovalReport(null, "the network has no votes");
         var genesis = (await chain.GetIdentity(cancellation)).Genesis;
         return await chain.Approve(Draft(genesis, list.Hash, change, TimeProvider.System.GetUtcNow()), cancellation);

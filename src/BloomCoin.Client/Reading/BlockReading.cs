@@ -26,14 +26,14 @@ public static class BlockReading
         var start = Math.Max(known + 1, tip - NearTip);
         if (start > tip) return known;
         var blocks = await chain.ListBlocks(start, tip - start + 1, cancellation);
-        if (blocks.LastOrDefault(IsFinal) is { } last) return last.Height;
+        if (blocks.LastOrDefault(FinalityRule.CountsAsFinal) is { } last) return last.Height;
 
         // Blocks go on while finality stalls, so the final one can be at any depth. All blocks before a final one are final.
         var (final, open) = (known, start);
         while (open - final > 1)
         {
             var middle = final + ((open - final) / 2);
-            if (await chain.ListBlocks(middle, 1, cancellation) is [var block] && IsFinal(block)) final = middle;
+            if (await chain.ListBlocks(middle, 1, cancellation) is [var block] && block.CountsAsFinal()) final = middle;
             else open = middle;
         }
 
@@ -44,11 +44,11 @@ public static class BlockReading
     public static async Task<bool> HasVotes(this IChainClient chain, CancellationToken cancellation = default) =>
         (await chain.FindDefinition(cancellation))?.QuorumAt((await chain.GetTip(cancellation)).Height + 1) is not null;
 
-    /// <summary>Returns null on mainnet.</summary>
+    /// <summary>Returns the fields of the node's definition that this release knows; null on mainnet.</summary>
     internal static async Task<NetworkDefinition?> FindDefinition(this IChainClient chain, CancellationToken cancellation) =>
-        (await chain.GetAmendments(cancellation)).Definition is { } json ? NetworkDefinition.Parse(Encoding.UTF8.GetBytes(json)) : null;
-
-    internal static bool IsFinal(BlockSummary block) => block.Confirmations?.IsFinal != false;
+        (await chain.GetAmendments(cancellation)).Definition is { } json
+            ? NetworkDefinition.ParseKnownFields(Encoding.UTF8.GetBytes(json))
+            : null;
 
     internal static Block Parse(ReadOnlyMemory<byte> bytes) => Block.TryParse(bytes, out var block, out var violation)
         ? block
@@ -92,4 +92,7 @@ public sealed class ChainReorganisedException : Exception
         : base(message, inner)
     {
     }
+
+    /// <summary>Whether the node has another final block in place of the one that a position names.</summary>
+    internal bool IsProven { get; init; }
 }

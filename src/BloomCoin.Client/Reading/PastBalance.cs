@@ -26,7 +26,7 @@ internal static class PastBalance
         // A node can lose blocks during the search, as in a failover. So one more answer must show the blocks on both sides of the moment.
         var around = await node.Chain.ListBlocks(Math.Max(0, after - 1), after == 0 ? 1 : 2, cancellation);
         var last = around.FirstOrDefault(block => block.Height < after);
-        if (around is not [.., var next] || !IsLater(next) || !BlockReading.IsFinal(next) || (last is not null && IsLater(last)))
+        if (around is not [.., var next] || !IsLater(next) || !next.CountsAsFinal() || (last is not null && IsLater(last)))
             throw Unavailable("the node has lost blocks meanwhile");
         if (last is null) return new(owner.ToString(), UtcTime.Format(moment), 0, Block: null);
 

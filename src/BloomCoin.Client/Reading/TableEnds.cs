@@ -17,19 +17,25 @@ internal static class TableEnds
 
     /// <summary>Returns whether the block of a position is final at the node; false if it may still become so.</summary>
     /// <exception cref="ChainReorganisedException">The node is current, and lacks the block that the position names.</exception>
-    public static async Task<bool> Check(IBloomClient node, TablePosition position, TimeProvider time, CancellationToken cancellation)
+    public static async Task<bool> Check(
+        IBloomClient node, TablePosition position, TimeProvider time, Action? beforePause, CancellationToken cancellation)
     {
         var catchUp = CatchUp.Of(node, time);
         for (var (repeats, isCurrent) = (0, false); ; repeats++)
         {
             var block = (await node.Chain.ListBlocks(Math.Max(0, position.Height), 1, cancellation)).FirstOrDefault();
             if (position.Block is null || (block is not null && BlockHeader.HashOf(block.Header) == position.Block))
-                return block is not null && BlockReading.IsFinal(block);
-            if (isCurrent && (repeats > Repeats || (block is not null && BlockReading.IsFinal(block))))
-                throw await node.Chain.DescribeMissing(position.Height, cancellation);
+                return block is not null && block.CountsAsFinal();
+            if (isCurrent && (repeats > Repeats || (block is not null && block.CountsAsFinal())))
+                throw await node.Chain.DescribeMissing(position.Height, position.Block, cancellation);
 
             // The node must be current before the look that decides, because its sync may end between the two questions.
-            if (isCurrent) await catchUp.WaitToAskAgain(cancellation);
+            if (isCurrent)
+            {
+                beforePause?.Invoke();
+                await catchUp.WaitToAskAgain(cancellation);
+            }
+
             isCurrent = await catchUp.HasAllBlocks(cancellation);
             if (!isCurrent) return false;
         }
@@ -54,7 +60,7 @@ internal static class TableEnds
         var blocks = await chain.ListBlocks(start, count, cancellation);
         if (blocks is not [var end, ..] || !IsFinalAt(after, end)) return null;
         var bytes = 0;
-        foreach (var block in blocks.Skip(1).TakeWhile(BlockReading.IsFinal))
+        foreach (var block in blocks.Skip(1).TakeWhile(FinalityRule.CountsAsFinal))
         {
             (end, bytes) = (block, bytes + block.Length);
             if (bytes >= TablePage.Bytes) break;
@@ -64,7 +70,7 @@ internal static class TableEnds
     }
 
     private static bool IsFinalAt(TablePosition position, BlockSummary block) =>
-        BlockReading.IsFinal(block) && (position.Block is null || position.Block == BlockHeader.HashOf(block.Header));
+        block.CountsAsFinal() && (position.Block is null || position.Block == BlockHeader.HashOf(block.Header));
 
     private static PaymentRow EndOf(BlockSummary block) =>
         new(block.Height, DateTimeOffset.FromUnixTimeSeconds(BlockHeader.Read(block.Header).Timestamp), PaymentRow.End)

@@ -20,6 +20,7 @@ internal sealed class HttpTableFeed(NodeReader node)
 
     public async IAsyncEnumerable<PaymentRow> Read(TablePosition after, [EnumeratorCancellation] CancellationToken cancellation)
     {
+        var missing = new MissingBlock(node.Time);
         for (string? told = null; ;)
         {
             var asked = node.Time.GetTimestamp();
@@ -28,7 +29,8 @@ internal sealed class HttpTableFeed(NodeReader node)
             {
                 page = await ReadPage(after, cancellation);
             }
-            catch (NodeException failure) when (IsOutage(failure))
+            catch (NodeException failure) when (IsOutage(failure)
+                || (failure.Status == HttpStatusCode.Conflict && missing.MayRepeat(failure.Cause == RefusalCause.PositionGone)))
             {
                 if (failure.Message != told) node.OnNote?.Invoke($"{failure.Message}; trying again");
                 node.Lag.Reason = told = failure.Message;
@@ -37,6 +39,7 @@ internal sealed class HttpTableFeed(NodeReader node)
                 continue;
             }
 
+            missing.Reset();
             if (told is not null) node.OnNote?.Invoke($"connected to {node.Node} again");
             told = null;
             if (page[^1].Position is { } end && end != after)

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
@@ -53,7 +52,7 @@ internal sealed class PaymentTableReader(NodeReader node, TableQuery query)
 
     private static readonly int Cells = PaymentRow.Columns.Split(',').Length;
 
-    /// <summary>Whether an answer that does not announce its last block is a failure. A node of 0.16.0 announces none.</summary>
+    /// <summary>Whether an answer that does not announce its last block is a failure. A proxy may drop the header.</summary>
     public bool NeedsLast { get; init; }
 
     /// <summary>The last block that the answer has announced; null before the answer, and if it has announced none.</summary>
@@ -62,18 +61,16 @@ internal sealed class PaymentTableReader(NodeReader node, TableQuery query)
     /// <summary>Returns each row with its line. The last one has the kind <see cref="PaymentRow.End"/>, or else the read fails.</summary>
     public async IAsyncEnumerable<(PaymentRow Row, string Line)> Read([EnumeratorCancellation] CancellationToken cancellation)
     {
-        await using var body = await Open(cancellation);
+        await using var body = await node.Open(new(query.ToPath(), AnswerType.Table), cancellation);
 
         // The node refuses a range whose end it lacks. Without an end, the range reaches to the present.
         if (query is { Through: null, To: null, IsPage: false } && NodeLag.ReasonOf(body.Answer) is { } reason)
             throw new NodeException($"{reason}, so {node.Node} may lack the newest payments: ask another node, or name a last height");
         if (body.Answer.Headers.TryGetValues(LastHeader, out var named) && TablePosition.TryParse(named.First(), out var last)) Last = last;
-        else if (NeedsLast) throw new NodeException($"{node.Node} sends no {LastHeader}: upgrade the node, or let a proxy pass the header");
+        else if (NeedsLast) throw new NodeException($"{node.Node} sends no {LastHeader}: let the proxy pass that header");
 
         using var lines = new StreamReader(body, Encoding.UTF8, detectEncodingFromByteOrderMarks: false, BufferLength);
-        var columns = await ReadLine();
-        if (query.HasComma && columns == PaymentRow.Columns) throw Outdated("write decimal commas");
-        if (columns != query.Columns) throw body.Incomplete();
+        if (await ReadLine() != query.Columns) throw body.Incomplete();
         for (var line = await ReadLine(); line is not null && Parse(line) is { } row;)
         {
             if (!IsInRange(row)) throw new NodeException($"{node.Node} answers with other heights: a proxy or cache ignores the query");
@@ -135,20 +132,4 @@ internal sealed class PaymentTableReader(NodeReader node, TableQuery query)
 
         static Hash256? Hash(string cell) => cell == "" ? null : Hash256.Parse(cell);
     }
-
-    private async Task<AnswerBody> Open(CancellationToken cancellation)
-    {
-        try
-        {
-            return await node.Open(new(query.ToPath(), AnswerType.Table), cancellation);
-        }
-        catch (NodeException refusal) when (query.After?.Block is not null && refusal.Status == HttpStatusCode.BadRequest
-            && refusal.Message.StartsWith("after is missing", StringComparison.Ordinal))
-        {
-            throw Outdated("check the block of a position");   // a node of 0.16.0 takes only a height
-        }
-    }
-
-    /// <summary>Returns a failure that is no refusal, because the next gateway of a rollout may be new enough.</summary>
-    private NodeException Outdated(string ability) => new($"the node at {node.Node} cannot {ability}: upgrade it");
 }

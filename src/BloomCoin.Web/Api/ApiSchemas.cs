@@ -107,10 +107,11 @@ internal static class ApiSchemas
     private static OpenApiSchema DescribeCause() => new()
     {
         Type = JsonSchemaType.String,
-        Enum = List([RefusalCause.Busy, RefusalCause.MissingInput, RefusalCause.WrongSigners]),
-        Description = "Why you may repeat the request. `busy`: the node has not carried it out. `missing_input`: the transaction spends "
+        Enum = List([RefusalCause.Busy, RefusalCause.MissingInput, RefusalCause.WrongSigners, RefusalCause.PositionGone]),
+        Description = "Why the request was refused. `busy`: the node has not carried it out. `missing_input`: the transaction spends "
             + "an output that this node does not know; submit its parent, or repeat it. `wrong_signers`: the payer has other "
-            + "signers on this node; look them up, and sign again.",
+            + "signers on this node; look them up, and sign again. `position_gone`: the node has another final block at the "
+            + "height of the position.",
     };
 
     /// <summary>Adds the members of <see cref="ProblemFacts"/> that routes send as extensions of the problem details.</summary>

@@ -83,7 +83,7 @@ internal static class EventsRoute
         }
         catch (ChainReorganisedException missing)
         {
-            return TypedResults.Problem(missing.Message, statusCode: StatusCodes.Status409Conflict);
+            return Problem.LacksPosition(context, missing);
         }
 
         async Task<string> FindStart(CancellationToken end) => (start ??= await follower.FindStart(position, end)).ToString();

@@ -166,6 +166,13 @@ internal static class Problem
     public static ProblemHttpResult Busy(HttpContext context, string detail) =>
         TypedResults.Problem(detail, statusCode: StatusCodes.Status503ServiceUnavailable).WithCause(context, RefusalCause.Busy);
 
+    /// <summary>Refuses a position whose block the node lacks, and says whether that proves that the block is gone.</summary>
+    public static ProblemHttpResult LacksPosition(HttpContext context, ChainReorganisedException missing)
+    {
+        var problem = TypedResults.Problem(missing.Message, statusCode: StatusCodes.Status409Conflict);
+        return missing.IsProven ? problem.WithCause(context, RefusalCause.PositionGone) : problem;
+    }
+
     /// <summary>Adds a <see cref="RefusalCause"/> to a problem, and to the headers of its answer.</summary>
     public static ProblemHttpResult WithCause(this ProblemHttpResult problem, HttpContext context, string cause)
     {

@@ -35,7 +35,8 @@ internal static class PaymentTable
             .WithSummary("Returns all final payments as a table for databases and spreadsheets")
             .WithDescription("In UTF-8, oldest first. The last row has the kind `end`, and the height and the hash of the table's last "
                 + $"block, which the header `{LastHeader}` announces. A table without that row is cut. The answer is 404 if the end of "
-                + "the range is not final at this node, and 409 if a current node lacks the block that `after` names.")
+                + "the range is not final at this node, and 409 if a current node lacks the block that `after` names. Repeat "
+                + $"the request unless the `cause` is `{RefusalCause.PositionGone}`.")
             .Produces(StatusCodes.Status200OK, contentType: HistoryTable.Type).ProducesProblem(StatusCodes.Status404NotFound)
             .ProducesProblem(StatusCodes.Status409Conflict).DisableRequestTimeout();
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using BloomCoin.Abstractions;
 using BloomCoin.Client;
 using BloomCoin.Client.Reading;
 using BloomCoin.Wallet;
@@ -10,7 +11,7 @@ namespace BloomCoin.Web.Limits;
 
 /// <summary>
 /// Does all the waiting of a request for the <see cref="PaymentTable"/>, before the request takes a place among the long reads: for the
-/// block of its position, and for the next final block. Meanwhile the request counts as a stream.
+/// block of its position, and for the next final block. Only while it waits, the request counts as a stream.
 /// </summary>
 internal sealed class TableWait(IBloomClient node, OpenStreams streams, IHostApplicationLifetime lifetime, TimeProvider time) : IMiddleware
 {
@@ -35,18 +36,20 @@ internal sealed class TableWait(IBloomClient node, OpenStreams streams, IHostApp
     private async Task<IResult?> Wait(HttpContext context, TablePosition after, int seconds)
     {
         if (after.Block is null && seconds <= 0) return null;
-        if (streams.Enter(context) is { } busy) return busy;
+        var isStream = false;
         using var end = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, lifetime.ApplicationStopping);
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(Math.Max(0, seconds)), time);
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(end.Token, timeout.Token);
         try
         {
-            if (!await TableEnds.Check(node, after, time, end.Token) || seconds <= 0) return null;
+            if (!await TableEnds.Check(node, after, time, BeginToWait, end.Token) || seconds <= 0) return null;
+            if (await node.Chain.HasFinal(new(after.Height + 1, null), end.Token)) return null;
+            BeginToWait();
             while (!await FinalBlocks.WaitForNext(node, after.Height, waiting.Token)) waiting.Token.ThrowIfCancellationRequested();
         }
         catch (ChainReorganisedException missing)
         {
-            return TypedResults.Problem(missing.Message, statusCode: StatusCodes.Status409Conflict);
+            return Problem.LacksPosition(context, missing);
         }
         catch (OperationCanceledException) when (timeout.IsCancellationRequested && !end.IsCancellationRequested)
         {
@@ -54,5 +57,11 @@ internal sealed class TableWait(IBloomClient node, OpenStreams streams, IHostApp
         }
 
         return null;
+
+        void BeginToWait()
+        {
+            if (!isStream && streams.Enter(context) is { } busy) throw new LimitExceededException(busy.ProblemDetails.Detail!);
+            isStream = true;
+        }
     }
 }

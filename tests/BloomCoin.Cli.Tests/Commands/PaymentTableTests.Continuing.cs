@@ -27,6 +27,19 @@ public sealed partial class PaymentTableTests
             return Task.FromResult(asking.IsCompleted);
         });
         Assert.Equal(status, (int)(await asking).StatusCode);
+        var isProven = (await (await asking).Content.ReadAsStringAsync(Cancellation)).Contains(
+            "\"cause\":\"position_gone\"", StringComparison.Ordinal);
+        Assert.Equal(isCurrent && height == 2, isProven);
+    }
+
+    [Theory, InlineData(0, 161), InlineData(100, 261)]
+    public async Task A_follower_repeats_a_refusal_without_proof_until_160_s_have_passed_without_a_success(int success, int requests)
+    {
+        AppendRewards(2, final: 2);
+        using var proxy = Proxy((number, _) => number == success ? null : ScriptedProxy.Problem(409, "this node's chain ends at block 1"));
+        using var api = proxy.Connect();
+        var refusal = await Assert.ThrowsAsync<NodeException>(() => Follow(api.FollowAllPayments(PositionAt(2))));
+        Assert.Equal((HttpStatusCode.Conflict, requests), (refusal.Status, proxy.Requests.Count));
     }
 
     [Fact]
@@ -112,27 +125,19 @@ public sealed partial class PaymentTableTests
     }
 
     [Fact]
-    public async Task A_node_that_names_no_block_is_an_outage_for_a_follower_and_is_not_read_with_a_position()
+    public async Task A_proxy_that_drops_the_header_of_the_last_block_is_an_outage_for_a_follower()
     {
         AppendRewards(2, final: 2);
-        var table = (await _http.GetStringAsync("api/v1/payments.csv", Cancellation))
-            .Replace($"{_chain[2].Hash}", "", StringComparison.Ordinal);
-        using var old = new ScriptedProxy(async (number, address, end) => number > 3 ? await Forward(address, end)
-            : address.Query.Contains("%3A", StringComparison.Ordinal) ? OldRefusal()
-            : ScriptedProxy.Ok(table, "text/csv"));
-
-        var (code, _, error) = await old.Run("payments", Path, "--after", $"{PositionAt(1)}");
-        Assert.Equal((2, true), (code, error.Contains("upgrade it", StringComparison.Ordinal)));
-        using var api = old.Connect();
+        using var proxy = new ScriptedProxy(async (number, address, end) =>
+        {
+            var answer = await Forward(address, end);
+            if (number < 3) answer.Headers.Remove(LastHeader);
+            return answer;
+        });
+        using var api = proxy.Connect();
         Assert.Equal(await Read(), await Follow(api.FollowAllPayments()));
-
-        using var mixed = Proxy((number, _) => number < 3 ? OldRefusal() : null);
-        using var second = mixed.Connect();
-        Assert.Equal(await Read(after: 1), await Follow(second.FollowAllPayments(PositionAt(1))));
+        Assert.Equal(3, proxy.Requests.Count);
     }
-
-    private static HttpResponseMessage OldRefusal() =>
-        ScriptedProxy.Problem(400, "after is missing or does not match the schema in /openapi/v1.json");
 
     private static HttpResponseMessage Table(HttpContent body) => new() { Content = body };
 

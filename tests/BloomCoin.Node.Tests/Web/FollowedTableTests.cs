@@ -55,14 +55,14 @@ public sealed class FollowedTableTests(ShopNode shop) : IClassFixture<ShopNode>,
         }
     }
 
-    [Theory, InlineData(0), InlineData(int.MaxValue)]
-    public async Task Both_followers_end_at_a_position_of_another_chain(int height)
+    [Fact]
+    public async Task Both_followers_end_at_a_position_of_another_chain()
     {
         await using var client = await Bloom.Connect(shop.Node);
-        var foreign = new TablePosition(height, DoubleSha256.Of("another chain"u8));
+        var foreign = new TablePosition(0, DoubleSha256.Of("another chain"u8));
         var overHttp = Assert.ThrowsAsync<NodeException>(() => _api.FollowAllPayments(foreign).FirstAsync(_limit.Token).AsTask());
         await Assert.ThrowsAsync<ChainReorganisedException>(() => client.Node.FollowAllPayments(foreign).FirstAsync(_limit.Token).AsTask());
-        Assert.Equal(HttpStatusCode.Conflict, (await overHttp).Status);
+        Assert.Equal((HttpStatusCode.Conflict, "position_gone"), ((await overHttp).Status, (await overHttp).Cause));
     }
 
     [Fact]
