@@ -16,9 +16,20 @@ public interface IFinalTransactions
     /// <summary>Returns a transaction as soon as it is final; null after <paramref name="longest"/>, and when the silo stops.</summary>
     Task<FinalTransaction?> Wait(Hash256 txid, TimeSpan longest, ReceiptNeed receipt, CancellationToken cancellation);
 
-    /// <summary>Returns a transaction of the final blocks that were read for recent waits; null for any other.</summary>
-    Task<FinalTransaction?> FindRecent(Hash256 txid, ReceiptNeed receipt, CancellationToken cancellation);
+    /// <summary>Returns a transaction that is final now; null for any other.</summary>
+    /// <param name="txid">The transaction.</param>
+    /// <param name="receipt">The kind of receipt.</param>
+    /// <param name="permit">Used if the receipt needs a block that no earlier caller has had read.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    Task<FinalTransaction?> Find(Hash256 txid, ReceiptNeed receipt, ReadPermit permit, CancellationToken cancellation);
+
+    /// <summary>Returns the outputs that a final transaction spends; null if the caller must read them alone.</summary>
+    Task<TransactionOutput?[]?> ReadSpent(FinalTransaction final, CancellationToken cancellation);
 }
+
+/// <summary>Runs a long read as soon as the caller's limits allow it, or throws a refusal.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public delegate Task ReadPermit(Func<Task> read);
 
 /// <summary>Which receipt a caller wants with a final transaction.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -36,7 +47,12 @@ public enum ReceiptNeed
 /// <param name="Found">The transaction and its block.</param>
 /// <param name="Receipt">The parts of its receipt; null unless they were wanted and at hand. The store may have a receipt anyway.</param>
 [GenerateSerializer, Immutable, Alias("ledger.final-transaction.v1"), EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FinalTransaction([property: Id(0)] FoundTransaction Found, [property: Id(1)] ReceiptParts? Receipt);
+public sealed record FinalTransaction([property: Id(0)] FoundTransaction Found, [property: Id(1)] ReceiptParts? Receipt)
+{
+    /// <summary>Its fee in units; null after a wait, and if it was not at hand.</summary>
+    [Id(2)]
+    public ulong? Fee { get; init; }
+}
 
 /// <summary>What a receipt has beside its transaction (spec/payments 6).</summary>
 /// <param name="Genesis">The genesis hash.</param>

@@ -225,6 +225,7 @@ public sealed partial class BloomWallet : IDisposable
         try
         {
             var (plain, view) = (Marks.Normalise(id), await Begin(order, cancellation, wait > Rounds.Patience ? wait : Rounds.Patience));
+            view.WantsReceipts = withReceipts;
             var payout = await new OrderRun(Payer, view, plain, order, await OpenJournal(id, order, cancellation)).Pay(wait);
             span?.SetTag("bloom.txid", payout.Parts[0].Transaction.Id.ToString()).SetTag("bloom.final", payout.IsFinal);
             return withReceipts ? await payout.AddReceipts(Payer, view) : payout;

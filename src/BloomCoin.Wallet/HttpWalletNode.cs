@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization.Metadata;
 using BloomCoin.Chain;
 using BloomCoin.Wallet.Reading;
+using BloomCoin.Wallet.Sharing;
 
 namespace BloomCoin.Wallet;
 
@@ -11,12 +12,18 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
 {
     private const string MayPayHeader = "Bloom-May-Pay";
 
+    private static readonly ConditionalWeakTable<NodeApi, SharedTrouble> Troubles = [];
+
     private NodeReader _reader = api.Reader with { Repeats = false };
 
     /// <summary>Whether the last list of coins came with the warning that the caller may not pay.</summary>
     private volatile bool _lacksRight;
 
     public string? Symbol { get; private set; }
+
+    public bool SeemsOneNode => _reader.Process.IsAlone;
+
+    public SharedTrouble SharedTrouble => Troubles.GetOrCreateValue(api);
 
     /// <summary>Sends the notes about requests to the wallet's receiver instead of the node's, so that nobody gets them twice.</summary>
     public void SendNotesTo(Action<string> onNote) => _reader = _reader with { OnNote = onNote };
@@ -53,15 +60,8 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
 
     public async Task<NodeAnswer<IReadOnlyList<ClaimFacts>>> FindClaims(Hash256 payer, UInt128[] names, CancellationToken cancellation)
     {
-        try
-        {
-            var (answer, _) = await Ask(LookUp(payer, "claims", names), ApiJson.Default.ClaimsFacts, cancellation);
-            return new(answer.Value.Claims, answer.WhyBehind);
-        }
-        catch (NodeException missing) when (missing.Status == HttpStatusCode.NotFound)
-        {
-            throw NodeException.LacksLookUp();
-        }
+        var (answer, _) = await Ask(LookUp(payer, "claims", names), ApiJson.Default.ClaimsFacts, cancellation);
+        return new(answer.Value.Claims, answer.WhyBehind);
     }
 
     public async Task<NodeAnswer<AvailableFacts>> GetFunds(Hash256 payer, UInt128[] names, CancellationToken cancellation)
@@ -99,6 +99,11 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
         var found = await FindTransaction(query, cancellation);
         return found?.Block is { } block && block.IsFinal() ? new(block, found.Receipt) : null;
     }
+
+    public async Task<FinalPlace?> FindFinal(Hash256 txid, CancellationToken cancellation) =>
+        await FindTransaction($"{txid}?receipt=true", cancellation) is { Block: { } block } found && block.IsFinal()
+            ? new(block, found.Receipt) { Transaction = ParseHex(found.Receipt?.Transaction), Fee = found.Transaction.Fee }
+            : null;
 
     public async Task<bool> IsFinal(int height, CancellationToken cancellation) =>
         (await Get(FormattableString.Invariant($"blocks?before={height + 1}&limit=1"), ApiJson.Default.BlockPage, cancellation)).Blocks
@@ -155,6 +160,10 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
         };
         return events.Read(after, cancellation);
     }
+
+    private static Transaction? ParseHex(string? hex) =>
+        hex is not null && hex.Length % 2 == 0 && hex.All(char.IsAsciiHexDigit)
+        && Transaction.TryParse(Convert.FromHexString(hex), out var transaction, out _) ? transaction : null;
 
     private static NodeRequest LookUp(Hash256 payer, string route, UInt128[] names) =>
         new($"addresses/{payer}/{route}?names={string.Join(',', names.Select(Mark.ToText))}", AnswerType.Json);

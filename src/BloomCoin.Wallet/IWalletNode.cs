@@ -1,4 +1,5 @@
 using BloomCoin.Chain;
+using BloomCoin.Wallet.Sharing;
 
 namespace BloomCoin.Wallet;
 
@@ -11,6 +12,12 @@ internal interface IWalletNode
 
     /// <summary>Whether all calls are known to reach the same node. Over HTTP, nothing rules out a balancer.</summary>
     bool IsOneNode => false;
+
+    /// <summary>Whether one process has given all recent answers. A balancer can still gain another node at any time.</summary>
+    bool SeemsOneNode => false;
+
+    /// <summary>The explanation of a wait that all wallets on this connection share.</summary>
+    SharedTrouble SharedTrouble { get; }
 
     /// <summary>Returns the name of the node's network and its genesis hash.</summary>
     Task<(string Name, string Genesis)> GetNetwork(CancellationToken cancellation);
@@ -64,6 +71,9 @@ internal interface IWalletNode
     /// </summary>
     Task<FinalPlace?> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation);
 
+    /// <summary>Returns all that the node tells of a final transaction in one answer; null if it is not final there.</summary>
+    Task<FinalPlace?> FindFinal(Hash256 txid, CancellationToken cancellation);
+
     /// <summary>Returns whether the best chain has a final block at a height above 0.</summary>
     Task<bool> IsFinal(int height, CancellationToken cancellation);
 
@@ -95,4 +105,11 @@ internal sealed record KnownTransaction(BlockPlaceFacts? Block);
 /// <summary>The final block of a transaction.</summary>
 /// <param name="Block">The block.</param>
 /// <param name="Receipt">The transaction's receipt; null if it has not come with this answer.</param>
-internal sealed record FinalPlace(BlockPlaceFacts Block, Receipt? Receipt = null);
+internal sealed record FinalPlace(BlockPlaceFacts Block, Receipt? Receipt = null)
+{
+    /// <summary>The transaction; null if it has not come with this answer.</summary>
+    public Transaction? Transaction { get; init; }
+
+    /// <summary>Its fee in units; null if it has not come with this answer.</summary>
+    public ulong? Fee { get; init; }
+}

@@ -1,17 +1,22 @@
+using System.Security.Cryptography;
+using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using Microsoft.Extensions.Primitives;
 
 namespace BloomCoin.Web;
 
-/// <summary>Names the node's network in every answer, and refuses a request that is meant for another network.</summary>
+/// <summary>Names the node's network and process in every answer, and refuses a request that is meant for another network.</summary>
 internal sealed class NetworkHeader(ChainParameters network, WebSettings settings) : IMiddleware
 {
-    private const string Header = "Bloom-Network", NameHeader = "Bloom-Network-Name";
+    private const string Header = "Bloom-Network", NameHeader = "Bloom-Network-Name", ProcessHeader = "Bloom-Process";
 
     /// <summary>As many digits as a payment link has.</summary>
     private const int FewestDigits = 8;
 
     private readonly string _genesis = network.GenesisHash.ToString();
+
+    /// <summary>Shows a wallet whether a balancer gives its requests to several processes.</summary>
+    private readonly string _process = RandomNumberGenerator.GetHexString(16, lowercase: true);
 
     /// <summary>Must come before all that can answer. It writes late, because the handler of exceptions clears the headers.</summary>
     public Task Add(HttpContext context, RequestDelegate next)
@@ -31,6 +36,7 @@ internal sealed class NetworkHeader(ChainParameters network, WebSettings setting
     {
         context.Response.Headers[Header] = _genesis;
         if (context.HasToken || !settings.IsClosed()) context.Response.Headers[NameHeader] = network.Name;
+        if (!settings.IsClosed() || (context.HasToken && context.Has(Right.Read))) context.Response.Headers[ProcessHeader] = _process;
         return Task.CompletedTask;
     }
 

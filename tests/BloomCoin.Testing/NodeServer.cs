@@ -104,8 +104,11 @@ internal sealed class NodeServer : IDisposable
         public Task<FinalTransaction?> Wait(Hash256 txid, TimeSpan longest, ReceiptNeed receipt, CancellationToken cancellation) =>
             throw new NotSupportedException();
 
-        public Task<FinalTransaction?> FindRecent(Hash256 txid, ReceiptNeed receipt, CancellationToken cancellation) =>
+        public Task<FinalTransaction?> Find(Hash256 txid, ReceiptNeed receipt, ReadPermit permit, CancellationToken cancellation) =>
             Task.FromResult<FinalTransaction?>(null);
+
+        public Task<TransactionOutput?[]?> ReadSpent(FinalTransaction final, CancellationToken cancellation) =>
+            throw new NotSupportedException();
     }
 
     private sealed class Lines : ILoggerProvider, ILogger

@@ -25,6 +25,15 @@ internal sealed class Balancer(LaggingNetwork network, Random random, SimulatedT
     /// <summary>Whether a node waits up to a second until a transaction is final, if the request asks for that.</summary>
     public bool Waits { get; set; }
 
+    /// <summary>Whether such a node waits as many seconds as the request says.</summary>
+    public bool WaitsLong { get; set; }
+
+    /// <summary>The seconds of each request that has asked to wait.</summary>
+    public List<int> AskedWaits { get; } = [];
+
+    /// <summary>How many of the network's nodes get requests, from the first one on; null for all.</summary>
+    public int? Members { get; set; }
+
     /// <summary>Returns whether a request hangs, from its route.</summary>
     public Func<string[], bool> Hangs { get; set; } = _ => false;
 
@@ -33,7 +42,7 @@ internal sealed class Balancer(LaggingNetwork network, Random random, SimulatedT
 
     public HttpMessageHandler CreateHandler(LaggingNetwork.Node? only) => new Handler(this, only);
 
-    private async Task<HttpResponseMessage> Send(string[] path, Transaction[] submitted, bool asksToWait, LaggingNetwork.Node? only)
+    private async Task<HttpResponseMessage> Send(string[] path, Transaction[] submitted, int wait, LaggingNetwork.Node? only)
     {
         var (there, back) = (DrawDelay(), DrawDelay());
         if (Happens(Repeats)) time.After(random.Next(2) == 0 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(random.Next(20_000)), Copy);
@@ -53,7 +62,8 @@ internal sealed class Balancer(LaggingNetwork network, Random random, SimulatedT
             return busy;
         }
 
-        for (var looks = 0; asksToWait && Waits && looks < 50 && !node.IsFinal(Hash256.Parse(path[^1])); looks++)
+        var mostLooks = !Waits ? 0 : 50 * (WaitsLong ? wait : Math.Min(wait, 1));
+        for (var looks = 0; looks < mostLooks && !node.IsFinal(Hash256.Parse(path[1])); looks++)
             await Task.Delay(TimeSpan.FromMilliseconds(20), time).ConfigureAwait(false);
 
         // The first four failures come before the node has the request, and the others after it has carried it out.
@@ -80,7 +90,8 @@ internal sealed class Balancer(LaggingNetwork network, Random random, SimulatedT
 
     private TimeSpan DrawDelay() => TimeSpan.FromMilliseconds(1 + random.Next(Happens(Delays) ? random.GetItems([300, 20_000], 1)[0] : 3));
 
-    private LaggingNetwork.Node Choose() => network.Nodes[(Turn++ ?? random.Next(network.Nodes.Count)) % network.Nodes.Count];
+    private LaggingNetwork.Node Choose() =>
+        network.Nodes[(Turn++ ?? random.Next(network.Nodes.Count)) % (Members ?? network.Nodes.Count)];
 
     /// <summary>Fails as a handler does whose time limit is over.</summary>
     private async Task<HttpResponseMessage> GiveUp(TimeSpan after)
@@ -100,9 +111,11 @@ internal sealed class Balancer(LaggingNetwork network, Random random, SimulatedT
                 SignedTransactions several => several.Hex!.Select(Parse).ToArray(),
                 _ => [],
             };
-            var path = request.RequestUri!.PathAndQuery.Replace("?names=", "/").Split('?')[0].Split('/')[3..];
-            var asksToWait = request.RequestUri.Query.StartsWith("?wait=", StringComparison.Ordinal);
-            var answer = await balancer.Send(path, submitted, asksToWait, only).ConfigureAwait(false);
+            var path = request.RequestUri!.PathAndQuery.Replace("?names=", "/").Replace("?receipt=true", "/final")
+                .Split('?')[0].Split('/')[3..];
+            var wait = request.RequestUri.Query is ['?', 'w', 'a', 'i', 't', '=', var seconds, ..] ? seconds - '0' : 0;
+            if (wait > 0) balancer.AskedWaits.Add(wait);
+            var answer = await balancer.Send(path, submitted, wait, only).ConfigureAwait(false);
             cancellationToken.ThrowIfCancellationRequested();
             return answer;
         }

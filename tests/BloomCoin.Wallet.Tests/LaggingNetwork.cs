@@ -171,6 +171,9 @@ internal sealed class LaggingNetwork
 
         public NodeFault Fault { get; private set; }
 
+        /// <summary>Whether its answers name its process. A proxy can drop the header.</summary>
+        public bool HasMark { get; set; } = true;
+
         /// <summary>Whether it hears of nothing, and tells nothing.</summary>
         public bool IsFrozen => Fault is not (NodeFault.None or NodeFault.OtherTokens);
 
@@ -212,6 +215,7 @@ internal sealed class LaggingNetwork
             };
             if (answer.StatusCode == HttpStatusCode.ServiceUnavailable) answer.Headers.RetryAfter = new(TimeSpan.FromSeconds(2));
             if (Fault == NodeFault.KnowsCutOff) answer.Headers.Add("Bloom-Behind", "0");
+            if (HasMark) answer.Headers.Add("Bloom-Process", $"{Array.IndexOf(network._nodes, this)}");
             return answer;
         }
 
@@ -295,6 +299,9 @@ internal sealed class LaggingNetwork
                     Json(new ClaimsFacts(address, FindClaims(address, names)), ApiJson.Default.ClaimsFacts),
                 ["transactions", _] when known is not null => Json(
                     new FoundTransactionFacts(new($"{known.Id}", 0, false, [], [], 0, 0), block), ApiJson.Default.FoundTransactionFacts),
+                ["transactions", _, "final"] when block?.IsFinal() == true => Json(
+                    new FoundTransactionFacts(new($"{known!.Id}", 0, false, [], [], 0, 0), block) { Receipt = network.ReceiptOf(known.Id) },
+                    ApiJson.Default.FoundTransactionFacts),
                 ["transactions", _, "raw"] when known is not null => Bytes(known.Bytes),
                 ["transactions", _, "receipt"] when block?.IsFinal() == true => Json(network.ReceiptOf(known!.Id), ApiJson.Default.Receipt),
                 ["blocks", var hash, "raw"] when Convert.ToInt32(hash[^8..], 16) is var height && height <= _height =>

@@ -1,5 +1,6 @@
 using System.Net;
 using BloomCoin.Chain;
+using BloomCoin.Wallet.Sharing;
 
 namespace BloomCoin.Wallet.Tests;
 
@@ -9,6 +10,8 @@ internal abstract class NodeStub : IWalletNode
     public bool IsOneNode { get; set; }
 
     public string? Trouble { get; set; }
+
+    public SharedTrouble SharedTrouble { get; } = new();
 
     /// <summary>Returns the first claim of each name among the transactions of one payer.</summary>
     public static List<ClaimFacts> ClaimsOf(
@@ -51,6 +54,8 @@ internal abstract class NodeStub : IWalletNode
 
     public virtual Task<FinalPlace?> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation) =>
         Task.FromResult<FinalPlace?>(null);
+
+    public Task<FinalPlace?> FindFinal(Hash256 txid, CancellationToken cancellation) => Task.FromResult<FinalPlace?>(null);
 
     public Task<bool> IsFinal(int height, CancellationToken cancellation) => Task.FromResult(true);
 

@@ -27,6 +27,21 @@ public sealed class NetworkHeaderTests
             Assert.Equal((route, Own), (route, answer.Headers.GetValues("Bloom-Network").Single()));
             var name = answer.Headers.TryGetValues("Bloom-Network-Name", out var names) ? names.Single() : null;
             Assert.Equal((route, isClosed && !hasToken ? null : "devnet"), (route, name));
+            Assert.Equal((route, name is not null), (route, answer.Headers.Contains("Bloom-Process")));
+        }
+    }
+
+    [Fact]
+    public async Task Each_process_has_one_mark_of_its_own()
+    {
+        using NodeServer one = await NodeServer.Start(SilentNode.Make().Client), other = await NodeServer.Start(SilentNode.Make().Client);
+        Assert.Equal(await MarkOf(one), await MarkOf(one));
+        Assert.NotEqual(await MarkOf(one), await MarkOf(other));
+
+        static async Task<string> MarkOf(NodeServer server)
+        {
+            using var answer = await Send(server, "GET /nothing", network: null, hasToken: false);
+            return answer.Headers.GetValues("Bloom-Process").Single();
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using BloomCoin.Abstractions;
 using BloomCoin.Client.Connection;
+using BloomCoin.Wallet.Sharing;
 
 namespace BloomCoin.Client;
 
@@ -14,6 +15,8 @@ internal sealed class KnownToWallets(IBloomClient node)
     private readonly SharedCalls<ValueTuple, SubmitReport> _checks = new();
     private volatile ChainIdentity? _identity;
     private volatile bool _mayPay;
+
+    public SharedTrouble Trouble { get; } = new();
 
     public static KnownToWallets Of(IBloomClient node) => Shared.GetValue(node, _ => new KnownToWallets(node));
 

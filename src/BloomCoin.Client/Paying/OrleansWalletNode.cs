@@ -7,6 +7,7 @@ using BloomCoin.Client.Connection;
 using BloomCoin.Client.Facts;
 using BloomCoin.Keys;
 using BloomCoin.Wallet;
+using BloomCoin.Wallet.Sharing;
 
 namespace BloomCoin.Client;
 
@@ -19,6 +20,8 @@ internal class OrleansWalletNode(IBloomClient node) : IWalletNode
 
     /// <summary>A client's gateways are silos of one node.</summary>
     public bool IsOneNode => true;
+
+    public SharedTrouble SharedTrouble => _known.Trouble;
 
     public async Task<(string Name, string Genesis)> GetNetwork(CancellationToken cancellation)
     {
@@ -68,19 +71,13 @@ internal class OrleansWalletNode(IBloomClient node) : IWalletNode
             ? new(BlockPlaceFacts.Of(found.Height, found.Header, found.Confirmations))
             : null;
 
-    public async Task<FinalPlace?> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation)
-    {
-        try
-        {
-            return await Translate(node.Chain.FindWhenFinal(txid, longest, cancellation)) is { Found: var found } final
-                ? new(BlockPlaceFacts.Of(found.Height, found.Header, found.Confirmations), final.ToReceipt())
-                : null;
-        }
-        catch (TypeLoadException)
-        {
-            return null;   // during a rolling upgrade, a silo may lack the method; the wallet then polls
-        }
-    }
+    public async Task<FinalPlace?> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation) =>
+        await Translate(node.Chain.FindWhenFinal(txid, longest, cancellation)) is { } final ? PlaceOf(final) : null;
+
+    public async Task<FinalPlace?> FindFinal(Hash256 txid, CancellationToken cancellation) =>
+        await Translate(node.Chain.FindWhenFinal(txid, TimeSpan.Zero, cancellation)) is { } final
+            ? PlaceOf(final) with { Transaction = final.Found.Parse(), Fee = final.Fee }
+            : null;
 
     public async Task<bool> IsFinal(int height, CancellationToken cancellation) =>
         await Translate(node.Chain.ListBlocks(height, 1, cancellation)) is [var block] && block.CountsAsFinal();
@@ -154,6 +151,9 @@ internal class OrleansWalletNode(IBloomClient node) : IWalletNode
         await using var news = node.FollowThroughOutages(address, position, cancellation).GetAsyncEnumerator(cancellation);
         while (await Translate(news.MoveNextAsync().AsTask())) yield return PaymentEventFacts.Of(news.Current);
     }
+
+    private static FinalPlace PlaceOf(FinalTransaction final) =>
+        new(BlockPlaceFacts.Of(final.Found.Height, final.Found.Header, final.Found.Confirmations), final.ToReceipt());
 
     private static async Task<T> Translate<T>(Task<T> call)
     {

@@ -13,7 +13,7 @@ internal sealed class GatheredSubmissions(IGrainFactory grains, TimeProvider tim
         [.. (await grains.GetGrain<IMempoolFeed>(0).SubmitSingles(TransactionBatch.Of(payments))).Verdicts]);
 
     public async Task<SubmitReport> Submit(TransactionBatch transactions, CancellationToken cancellation) =>
-        transactions.Split() is [{ Length: <= MaxBytes } payment] && await _call.TryAsk(payment, cancellation) is { } verdict
-            ? new SubmitReport([verdict])
+        transactions.Split() is [{ Length: <= MaxBytes } payment]
+            ? new SubmitReport([await _call.Ask(payment, cancellation)])
             : await grains.GetGrain<IMempoolGrain>(0).Submit(transactions, source: null);
 }

@@ -11,7 +11,7 @@ internal sealed class ConfirmedBlock
     private readonly Lazy<Task<BlockProof?>> _proof;
 
     private ConfirmedBlock(RecentBlock block, BlockSummary summary, BlockQueries queries) =>
-        (Block, Summary, _proof) = (block, summary, new(() => queries.FindProof(summary)));
+        (Block, Summary, _proof) = (block, summary, new(() => queries.FindProof(summary.Height, summary.Header)));
 
     public RecentBlock Block { get; }
 

@@ -8,26 +8,16 @@ using Microsoft.Extensions.Hosting;
 namespace BloomCoin.Grains.Waiting;
 
 /// <inheritdoc cref="IFinalTransactions"/>
-/// <remarks>The <see cref="FinalBlockReader"/> has the blocks. Callers share the few questions that remain for the store.</remarks>
+/// <remarks>The <see cref="FinalBlockReader"/> has the newest blocks. Callers share the questions that remain for the store.</remarks>
 internal sealed class FinalTransactions(
-    FinalBlockReader reader, BlockQueries queries, ICoinStore coins, ChainParameters parameters, StoreFailures failures,
-    IHostApplicationLifetime silo, TimeProvider time) : IFinalTransactions
+    FinalBlockReader reader, BlockQueries queries, GatheredQueries gathered, OlderTrees trees, ChainParameters parameters,
+    StoreFailures failures, IHostApplicationLifetime silo, TimeProvider time) : IFinalTransactions
 {
-    /// <summary>The most questions of one statement. A source has up to 100 KB.</summary>
-    private const int MostPlaces = 1000, MostSources = 100;
-
-    private readonly Batcher<Hash256, int?> _heights = AsReaders<Hash256, int?>(time, MostPlaces, async txids =>
-        [.. (await coins.ReadCoins([.. txids.Select(txid => new OutPoint(txid, 0))])).Select(found => found?.Coin.Height)]);
+    /// <summary>The most callers whose blocks are confirmed together.</summary>
+    private const int MostConfirmed = 1000;
 
     private readonly Batcher<RecentBlock, ConfirmedBlock?> _confirmations =
-        AsReaders<RecentBlock, ConfirmedBlock?>(time, MostPlaces, blocks => Confirm(blocks, queries));
-
-    private readonly Batcher<Hash256, byte[]?> _sources = AsReaders<Hash256, byte[]?>(time, MostSources, async txids =>
-    {
-        Hash256[] distinct = [.. txids.Distinct()];
-        var found = distinct.Zip(await queries.ReadTransactions(distinct)).ToDictionary();
-        return [.. txids.Select(txid => found[txid])];
-    });
+        new(time, MostConfirmed, blocks => ReaderQueue.AsReader(() => Confirm(blocks, queries)));
 
     public Task<FinalTransaction?> Wait(Hash256 txid, TimeSpan longest, ReceiptNeed receipt, CancellationToken cancellation) =>
         Ask(nameof(Wait), async () =>
@@ -46,15 +36,26 @@ internal sealed class FinalTransactions(
             }
 
             // The reader may be held up, so only the store can say that the transaction is not final.
-            return await _heights.Ask(txid, cancellation) is null ? null : await FindStored(txid, cancellation);
+            return await gathered.FindHeight(txid, cancellation) is null ? null : await FindStored(txid, cancellation);
         });
 
-    public Task<FinalTransaction?> FindRecent(Hash256 txid, ReceiptNeed receipt, CancellationToken cancellation) =>
-        Ask(nameof(FindRecent), () => Recall(txid, receipt, cancellation));
+    public Task<FinalTransaction?> Find(Hash256 txid, ReceiptNeed receipt, ReadPermit permit, CancellationToken cancellation) =>
+        Ask(nameof(Find), async () =>
+        {
+            if (await Recall(txid, receipt, cancellation) is { } recent) return recent;
+            var final = await FindStored(txid, cancellation);
+            if (final is not { Found: var found } || receipt == ReceiptNeed.None
+                || await gathered.FindProof(found.Height, found.Header, cancellation) is not { } proof
+                || await trees.Find(BlockHeader.HashOf(found.Header), permit, cancellation) is not { } tree) return final;
+            return await AddReceipt(found, proof, tree, tree.IndexOf(txid), receipt, cancellation);
+        });
 
-    private static Batcher<TQuestion, TAnswer> AsReaders<TQuestion, TAnswer>(
-        TimeProvider time, int most, Func<IReadOnlyList<TQuestion>, Task<TAnswer[]>> ask) =>
-        new(time, most, questions => ReaderQueue.AsReader(() => ask(questions)));
+    /// <remarks>Most payments have one input, whose amount and owner the source of their receipt tells without a query.</remarks>
+    public async Task<TransactionOutput?[]?> ReadSpent(FinalTransaction final, CancellationToken cancellation) =>
+        !Transaction.TryParse(final.Found.Bytes, out var transaction, out _) ? null
+        : transaction.Inputs is [var only] && final.Receipt?.Source is { } source && Transaction.TryParse(source, out var earlier, out _)
+            ? [earlier.Outputs[(int)only.Spends.Index]]
+            : await Ask(nameof(ReadSpent), () => gathered.ReadSpent(transaction, cancellation));
 
     /// <summary>Lists the heights of some blocks at once, and returns for each block whether it is still final.</summary>
     private static async Task<ConfirmedBlock?[]> Confirm(IReadOnlyList<RecentBlock> blocks, BlockQueries queries)
@@ -82,7 +83,7 @@ internal sealed class FinalTransactions(
     /// <summary>Returns a final transaction whose block the reader will not read.</summary>
     private async Task<FinalTransaction?> FindOlder(Hash256 txid, FinalBlockReader.Wait wait, CancellationToken cancellation)
     {
-        if (await _heights.Ask(txid, cancellation) is not { } height) return null;
+        if (await gathered.FindHeight(txid, cancellation) is not { } height) return null;
         var read = reader.Height;
         if (height > read) reader.Wake();   // the block's event may be lost
 
@@ -92,7 +93,7 @@ internal sealed class FinalTransactions(
     }
 
     private async Task<FinalTransaction?> FindStored(Hash256 txid, CancellationToken cancellation) =>
-        await queries.FindTransaction(txid, cancellation) is { } found && found.Confirmations.CountsAsFinal()
+        await gathered.FindTransaction(txid, cancellation) is { } found && found.Confirmations.CountsAsFinal()
             ? new(found, Receipt: null)
             : null;
 
@@ -100,18 +101,24 @@ internal sealed class FinalTransactions(
     {
         var (block, summary) = (confirmed.Block, confirmed.Summary);
         var found = new FoundTransaction(block.Transactions[index].ToArray(), block.Height, summary.Header, summary.Confirmations);
-        if (need == ReceiptNeed.None || await confirmed.Proof.WaitAsync(cancellation) is not var (votes, headers)) return new(found, null);
+        return need == ReceiptNeed.None || await confirmed.Proof.WaitAsync(cancellation) is not { } proof
+            ? new(found, Receipt: null)
+            : await AddReceipt(found, proof, block.Tree, index, need, cancellation);
+    }
 
+    private async Task<FinalTransaction> AddReceipt(
+        FoundTransaction found, BlockProof proof, MerkleTree tree, int index, ReceiptNeed need, CancellationToken cancellation)
+    {
         byte[]? source = null;
-        if ((need == ReceiptNeed.WithSource || votes.IsPublic) && Transaction.TryParse(found.Bytes, out var transaction, out _)
+        if ((need == ReceiptNeed.WithSource || proof.Votes.IsPublic) && Transaction.TryParse(found.Bytes, out var transaction, out _)
             && transaction is { CreatesCoins: false, Inputs: [var first, ..] })
         {
-            source = block.Chain.Find(first.Spends.TxId) is var (earlier, position)
+            source = reader.Find(first.Spends.TxId) is var (earlier, position)
                 ? earlier.Transactions[position].ToArray()
-                : await _sources.Ask(first.Spends.TxId, cancellation);
+                : await gathered.ReadBytes(first.Spends.TxId, cancellation);
         }
 
-        return new(found, new ReceiptParts(parameters.GenesisHash, index, [.. block.Tree.PathOf(index)], headers, votes, source));
+        return new(found, new ReceiptParts(parameters.GenesisHash, index, [.. tree.PathOf(index)], proof.Headers, proof.Votes, source));
     }
 
     private async Task<T> Ask<T>(string method, Func<Task<T>> question)

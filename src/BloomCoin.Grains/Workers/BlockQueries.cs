@@ -24,31 +24,26 @@ internal sealed class BlockQueries(IChainStore chain, ICoinStore coins, IVoteSto
     /// <inheritdoc cref="ILedgerGrain.ListBlocks"/>
     public async Task<BlockSummary[]> ListBlocks(int start, int count)
     {
-        if (parameters.Definition is not { } network)
-            return [.. (await chain.ReadOutlines(start, count)).Select((block, i) => Summarise(start + i, block))];
+        var final = await ReadFinalHeight();
+        return await Describe(start, count, final, await chain.ReadOutlines(start, count + CountNext(start, count)));
+    }
 
-        // Before the blocks: those up to this height never change, but one that is read first could be replaced before its height is final.
-        var final = SealerSchedule.Of(network).FirstHeight is null ? 0 : await votes.ReadFinalHeight();
-
-        // Every sealer that runs has a block among the next 2n. More are read only for blocks that votes have not made final.
-        var next = Math.Min(MostConfirming, 2 * network.SealersAt((int)Math.Min(int.MaxValue, (long)start + count)).Count);
-        var outlines = await chain.ReadOutlines(start, count + next);
-        var counts = CountSealers();
-        if (outlines.Count == count + next && counts.Take(count).Where(MayRise).Any())
+    /// <summary>Returns what <see cref="ListBlocks"/> says about the block at each of some heights. Usually makes two queries.</summary>
+    public async Task<Dictionary<int, BlockSummary>> FindBlocks(IEnumerable<int> heights)
+    {
+        var (wanted, found) = (heights.ToHashSet(), new Dictionary<int, BlockSummary>());
+        if (wanted.Count == 0) return found;
+        var final = await ReadFinalHeight();
+        var outlines = await chain.ReadOutlinesAt(wanted.SelectMany(WithNext).ToHashSet());
+        foreach (var height in wanted)
         {
-            outlines = await chain.ReadOutlines(start, count + MostConfirming);
-            counts = CountSealers();
+            BlockOutline[] window = [.. WithNext(height).TakeWhile(outlines.ContainsKey).Select(at => outlines[at])];
+            if (await Describe(height, 1, final, window) is [var block]) found[height] = block;
         }
 
-        return [.. outlines.Take(count).Select((block, i) => start + i == 0 ? Summarise(0, block) : Summarise(start + i, block) with
-        {
-            Sealer = block.Sealer,
-            Confirmations = new Confirmations(counts[i], network.SealersAt(start + i).Count) { Quorum = network.QuorumAt(start + i) },
-        })];
+        return found;
 
-        int[] CountSealers() => Confirming.Count(network, start, [.. outlines.Select(block => block.Sealer)], final);
-
-        bool MayRise(int sealers, int index) => start + index > final && sealers < network.SealersAt(start + index).Count;
+        IEnumerable<int> WithNext(int height) => Enumerable.Range(height, 1 + CountNext(height, 1));
     }
 
     /// <remarks>
@@ -90,37 +85,87 @@ internal sealed class BlockQueries(IChainStore chain, ICoinStore coins, IVoteSto
         };
     }
 
-    /// <inheritdoc cref="ILedgerGrain.FindTransaction"/>
-    public async Task<FoundTransaction?> FindTransaction(Hash256 txid, CancellationToken cancellation)
+    /// <summary>Returns transactions of the best chain with their blocks; null for one that is not there.</summary>
+    public async Task<FoundTransaction?[]> FindTransactions(IReadOnlyList<Hash256> txids, CancellationToken cancellation)
     {
-        for (var read = 0; read < MaxReads && await coins.FindTransaction(txid, cancellation) is { } found; read++)
+        var found = new Dictionary<Hash256, FoundTransaction>();
+        for (var (read, wanted) = (0, txids); read < MaxReads && wanted.Count > 0; read++)
         {
-            if (BytesOf(found) is not { } bytes) return null;
-            if (parameters.Definition is null) return new FoundTransaction(bytes, found.Height, found.Header, Confirmations: null);
+            var stored = wanted.Zip(await coins.FindTransactions(wanted, cancellation), (txid, place) => (Txid: txid, Place: place!))
+                .Where(one => BytesOf(one.Place) is not null).ToList();
+            var blocks = parameters.Definition is null ? null : await FindBlocks(stored.Select(one => one.Place.Height));
+            foreach (var (txid, place) in stored)
+            {
+                // A reorganisation can come between the two reads, and the confirmations would be those of another block.
+                var block = blocks?.GetValueOrDefault(place.Height);
+                if (blocks is null || block?.Header.AsSpan().SequenceEqual(place.Header) == true)
+                    found[txid] = new FoundTransaction(BytesOf(place)!, place.Height, place.Header, block?.Confirmations);
+            }
 
-            // A reorganisation can come between the two reads, and the confirmations would be those of another block.
-            if (await ListBlocks(found.Height, 1) is [var block] && block.Header.AsSpan().SequenceEqual(found.Header))
-                return new FoundTransaction(bytes, found.Height, found.Header, block.Confirmations);
+            wanted = [.. stored.Select(one => one.Txid).Where(txid => !found.ContainsKey(txid))];
         }
 
-        return null;
+        return [.. txids.Select(found.GetValueOrDefault)];
+    }
+
+    /// <summary>Returns each of some stored claims with its block; null for one whose block a reorganisation has undone since.</summary>
+    public async Task<Dictionary<StoredClaim, FoundClaim?>> Confirm(IReadOnlyCollection<StoredClaim> claims)
+    {
+        var blocks = await FindBlocks(claims.Select(claim => claim.Height));
+        var hashes = blocks.ToDictionary(one => one.Key, one => BlockHeader.HashOf(one.Value.Header));
+        return claims.ToDictionary(claim => claim, claim => hashes.GetValueOrDefault(claim.Height) == claim.Block
+            ? new FoundClaim(claim.Mark.Name, claim.Mark.Digest, claim.Txid) { Block = blocks[claim.Height] }
+            : null);
     }
 
     /// <summary>Returns the bytes of transactions of the best chain; null for one that is not there.</summary>
-    public async Task<byte[]?[]> ReadTransactions(IReadOnlyList<Hash256> txids) =>
-        [.. (await coins.FindTransactions(txids)).Select(BytesOf)];
+    public async Task<byte[]?[]> ReadTransactions(IReadOnlyList<Hash256> txids, CancellationToken cancellation) =>
+        [.. (await coins.FindTransactions(txids, cancellation)).Select(BytesOf)];
 
     /// <summary>Returns the votes that prove a block, and the headers up to them; null if there are none, or if they are far.</summary>
-    public async Task<BlockProof?> FindProof(BlockSummary block)
+    public async Task<BlockProof?> FindProof(int height, byte[] header)
     {
-        if (block.Height == 0 || await FindReceiptVotes(block.Height) is not { Commits.Ballot: var ballot } found) return null;
-        var later = ballot.Height - block.Height;
+        if (height == 0 || await FindReceiptVotes(height) is not { Commits.Ballot: var ballot } found) return null;
+        var later = ballot.Height - height;
         if (later > MostProofHeaders) return null;
-        byte[][] headers = [block.Header, .. (await chain.ReadHeaders(block.Height + 1, later)).Chunk(BlockHeader.Length)];
+        byte[][] headers = [header, .. (await chain.ReadHeaders(height + 1, later)).Chunk(BlockHeader.Length)];
 
         // The chain may have changed between the reads.
         var isLinked = headers.Zip(headers.Skip(1)).All(pair => BlockHeader.Read(pair.Second).PrevHash == BlockHeader.HashOf(pair.First));
         return isLinked && BlockHeader.HashOf(headers[^1]) == ballot.Block ? new(found, headers) : null;
+    }
+
+    /// <remarks>
+    /// It must come before the blocks: those up to this height never change, but one that is read first could be replaced before its
+    /// height is final.
+    /// </remarks>
+    private async Task<int> ReadFinalHeight() =>
+        parameters.Definition is { } network && SealerSchedule.Of(network).FirstHeight is not null ? await votes.ReadFinalHeight() : 0;
+
+    /// <summary>Returns how many blocks after a range are read with it. Every sealer that runs has a block among the next 2n.</summary>
+    private int CountNext(int start, int count) =>
+        Math.Min(MostConfirming, 2 * (parameters.Definition?.SealersAt((int)Math.Min(int.MaxValue, (long)start + count)).Count ?? 0));
+
+    /// <summary>Summarises a range from its outlines and the next. Reads more only for blocks that votes have not made final.</summary>
+    private async Task<BlockSummary[]> Describe(int start, int count, int final, IReadOnlyList<BlockOutline> outlines)
+    {
+        if (parameters.Definition is not { } network) return [.. outlines.Select((block, i) => Summarise(start + i, block))];
+        var counts = CountSealers();
+        if (outlines.Count == count + CountNext(start, count) && counts.Take(count).Where(MayRise).Any())
+        {
+            outlines = await chain.ReadOutlines(start, count + MostConfirming);
+            counts = CountSealers();
+        }
+
+        return [.. outlines.Take(count).Select((block, i) => start + i == 0 ? Summarise(0, block) : Summarise(start + i, block) with
+        {
+            Sealer = block.Sealer,
+            Confirmations = new Confirmations(counts[i], network.SealersAt(start + i).Count) { Quorum = network.QuorumAt(start + i) },
+        })];
+
+        int[] CountSealers() => Confirming.Count(network, start, [.. outlines.Select(block => block.Sealer)], final);
+
+        bool MayRise(int sealers, int index) => start + index > final && sealers < network.SealersAt(start + index).Count;
     }
 
     private byte[]? BytesOf(StoredTransaction? found) =>

@@ -25,15 +25,8 @@ internal sealed class ClaimsGrain(ICoinStore coins, BlockQueries blocks, ClaimsR
         using var end = new CancellationTokenSource(QueryTimeout, time);
         var pending = await GrainFactory.GetGrain<IMempoolFeed>(0).FindClaims(payer, names);
         var stored = await coins.FindClaimants([.. names.Select(name => new PayerClaim(payer, name))], end.Token);
-        var found = new List<FoundClaim>();
-        foreach (var claims in stored.GroupBy(claim => (claim.Height, claim.Block)))
-        {
-            // A reorganisation can have undone the block since, and the confirmations would be those of another one.
-            if (await blocks.ListBlocks(claims.Key.Height, 1) is [var block] && BlockHeader.HashOf(block.Header) == claims.Key.Block)
-                found.AddRange(claims.Select(claim => new FoundClaim(claim.Mark.Name, claim.Mark.Digest, claim.Txid) { Block = block }));
-        }
-
-        return [.. found.Concat(pending).DistinctBy(claim => claim.Name)];
+        var confirmed = await blocks.Confirm([.. stored.Distinct()]);
+        return [.. confirmed.Values.OfType<FoundClaim>().Concat(pending).DistinctBy(claim => claim.Name)];
     }
 
     /// <remarks>

@@ -17,8 +17,8 @@ namespace BloomCoin.Grains.Workers;
 /// <remarks>Reentrant, so that a question that takes long does not delay those after it. The grain has no state.</remarks>
 [StatelessWorker, Reentrant]
 internal sealed class LedgerGrain(
-    IChainStore chain, ICoinStore coins, BlockQueries queries, LocalBalances balances, IFinalTransactions finals, ClientWaits waits,
-    ChainParameters parameters, TimeProvider time) : Grain, ILedgerGrain, IIncomingGrainCallFilter
+    IChainStore chain, ICoinStore coins, BlockQueries queries, GatheredQueries gathered, LocalBalances balances, IFinalTransactions finals,
+    ClientWaits waits, ChainParameters parameters, TimeProvider time) : Grain, ILedgerGrain, IIncomingGrainCallFilter
 {
     /// <summary>The largest number of outputs (about 60 KB) or block summaries (about 150 KB) in one page.</summary>
     private const int MaxPage = 1000;
@@ -109,7 +109,7 @@ internal sealed class LedgerGrain(
         async Task<int?> FindHeight() => (await coins.ReadCoins([new OutPoint(txid, 0)]))[0]?.Coin.Height;
     }
 
-    public Task<FoundTransaction?> FindTransaction(Hash256 txid) => Ask(QueryTimeout, end => queries.FindTransaction(txid, end));
+    public Task<FoundTransaction?> FindTransaction(Hash256 txid) => Ask(QueryTimeout, end => gathered.FindTransaction(txid, end));
 
     [NoProfiling]   // the dashboard would show the wait as the duration of a call
     public Task<FinalTransaction?> FindWhenFinal(Hash256 txid, TimeSpan longest)

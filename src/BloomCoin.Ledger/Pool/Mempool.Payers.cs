@@ -36,9 +36,11 @@ internal sealed partial class Mempool
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         }
 
-        return Array.ConvertAll(questions, one => FundsOf(one.Payer, one.Outputs) is { Available.Length: <= PayerQuestion.MaxCoins } funds
-            ? new PendingPayer(funds, ClaimsOf(one.Payer, one.Names))
-            : null);
+        return Array.ConvertAll(questions, one =>
+        {
+            var funds = one.NeedsOnlyClaims ? new PendingFunds(_poolTip?.Hash, [], [], 0) : FundsOf(one.Payer, one.Outputs);
+            return funds.Available.Length <= PayerQuestion.MaxCoins ? new PendingPayer(funds, ClaimsOf(one.Payer, one.Names)) : null;
+        });
     }
 
     public async Task<bool[]> FindSpent(OutPoint[] outputs)

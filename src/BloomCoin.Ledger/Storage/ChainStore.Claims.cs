@@ -48,8 +48,8 @@ internal abstract partial class ChainStore
     public async Task<IReadOnlyList<StoredClaim>> FindClaimants(IReadOnlyList<PayerClaim> claims, CancellationToken cancellation = default)
     {
         if (claims.Count == 0) return [];
-        if (await Read(db => FindInHistory(db, claims), cancellation) is { } known && !known.Contains(null))
-            return [.. known.OfType<StoredClaim>()];
+        if (await TryFindClaimants(claims, cancellation) is { } known && !known.Values.Contains(null))
+            return [.. known.Values.OfType<StoredClaim>()];
 
         // Only the blocks say which transaction is at a place that the history lacks.
         while ((await ReadClaims(claims, cancellation)).Any(place => place is not null))
@@ -62,14 +62,16 @@ internal abstract partial class ChainStore
         return [];
     }
 
+    public Task<IReadOnlyDictionary<PayerClaim, StoredClaim?>?> TryFindClaimants(
+        IReadOnlyList<PayerClaim> claims, CancellationToken cancellation = default) =>
+        Read(db => FindInHistory(db, [.. claims.Distinct()]), cancellation);
+
     /// <summary>Returns the first place of each claim; null if the table does not reach the tip.</summary>
     protected abstract Task<IReadOnlyList<TransactionPlace?>?> FindClaims(StoreSession db, IReadOnlyList<PayerClaim> claims);
 
-    /// <summary>
-    /// Returns the transactions of those claims that the best chain has, without reading a block. An entry is null if the history lacks
-    /// its transaction. The result is null unless the claims and the history reach the tip.
-    /// </summary>
-    protected abstract Task<IReadOnlyList<StoredClaim?>?> FindInHistory(StoreSession db, IReadOnlyList<PayerClaim> claims);
+    /// <summary>Returns the result of <see cref="TryFindClaimants"/> for claims that differ from each other.</summary>
+    protected abstract Task<IReadOnlyDictionary<PayerClaim, StoredClaim?>?> FindInHistory(
+        StoreSession db, IReadOnlyList<PayerClaim> claims);
 
     /// <summary>Returns a transaction's claim, from the address of its first output; null unless that is a mark with the name.</summary>
     protected static StoredClaim? ClaimOf(UInt128 name, ReadOnlySpan<byte> mark, Hash256 txid, int height, Hash256 block) =>

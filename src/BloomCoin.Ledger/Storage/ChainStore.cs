@@ -158,6 +158,9 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore, IDatabaseS
 
     public abstract Task<IReadOnlyList<BlockOutline>> ReadOutlines(int start, int count, CancellationToken cancellation = default);
 
+    public abstract Task<IReadOnlyDictionary<int, BlockOutline>> ReadOutlinesAt(
+        IReadOnlySet<int> heights, CancellationToken cancellation = default);
+
     public abstract Task<IReadOnlyList<BlockOutline>> ReadOutlines(Hash256 hash, int count, CancellationToken cancellation = default);
 
     public abstract Task<string?> ProbeWrite(CancellationToken cancellation = default);

@@ -76,6 +76,9 @@ public interface IChainStore
     /// </summary>
     Task<IReadOnlyList<BlockOutline>> ReadOutlines(int start, int count, CancellationToken cancellation = default);
 
+    /// <summary>Reads summaries of the best chain's blocks at some heights, by height, from one snapshot.</summary>
+    Task<IReadOnlyDictionary<int, BlockOutline>> ReadOutlinesAt(IReadOnlySet<int> heights, CancellationToken cancellation = default);
+
     /// <summary>
     /// Reads summaries of <paramref name="hash"/> and up to <paramref name="count"/> - 1 of its ancestors on its own branch, oldest first.
     /// </summary>

@@ -32,6 +32,14 @@ public interface ICoinStore
     /// <remarks>Reads their blocks only while the history is incomplete.</remarks>
     Task<IReadOnlyList<StoredClaim>> FindClaimants(IReadOnlyList<PayerClaim> claims, CancellationToken cancellation = default);
 
+    /// <summary>Finds the transactions of claims with one query, which reads no block and writes nothing.</summary>
+    /// <returns>
+    /// An entry for each of the claims that the best chain has, which is null if only its block can tell the transaction. Null while the
+    /// claims or the history do not reach the tip.
+    /// </returns>
+    Task<IReadOnlyDictionary<PayerClaim, StoredClaim?>?> TryFindClaimants(
+        IReadOnlyList<PayerClaim> claims, CancellationToken cancellation = default);
+
     /// <summary>Reads the tip, and the largest outputs and the claims of payers, from one snapshot.</summary>
     /// <param name="payers">At least one payer.</param>
     /// <param name="count">The most outputs of each.</param>

@@ -13,5 +13,5 @@ public sealed record StoredFunds(ChainTip Tip, StoredPayer[] Payers);
 
 /// <summary>What the best chain has of one payer.</summary>
 /// <param name="Largest">Its largest unspent outputs.</param>
-/// <param name="HasClaim">Whether it has claimed one of the names.</param>
-public sealed record StoredPayer(IReadOnlyList<Unspent> Largest, bool HasClaim);
+/// <param name="Claimed">How many different ones of the names it has claimed.</param>
+public sealed record StoredPayer(IReadOnlyList<Unspent> Largest, int Claimed);

@@ -16,7 +16,7 @@ internal sealed record Claim(Hash256 Payer, Hash256 Txid, UInt128 Digest, BlockP
     /// <summary>The transaction itself; null until it is read.</summary>
     public Transaction? Transaction { get; init; }
 
-    /// <summary>Its receipt, if that has come with the end of a wait.</summary>
+    /// <summary>Its receipt, if that has come with the end of a wait, or with the transaction.</summary>
     public Receipt? Receipt { get; init; }
 
     public bool IsFinal => Block?.IsFinal() == true;
@@ -27,7 +27,8 @@ internal sealed record Claim(Hash256 Payer, Hash256 Txid, UInt128 Digest, BlockP
     public static Claim? Of(Hash256 payer, IReadOnlyList<ClaimFacts>? claims, UInt128 name)
     {
         var text = Mark.ToText(name);
-        return (claims ?? throw NodeException.LacksLookUp()).FirstOrDefault(claim => claim.Name == text) is not { } facts ? null
+        if (claims is null) throw new NodeException("the node's answer lacks the claims");
+        return claims.FirstOrDefault(claim => claim.Name == text) is not { } facts ? null
             : Mark.TryParseHalf(facts.Digest, out var digest) && Hash256.TryParse(facts.Txid, out var txid)
                 ? new Claim(payer, txid, digest, facts.Block) { Fee = facts.Fee }
                 : throw new NodeException($"the node returned an invalid claim: {facts.Txid}");

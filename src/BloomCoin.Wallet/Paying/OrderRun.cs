@@ -107,7 +107,7 @@ internal sealed class OrderRun
                     break;
                 case Next.Await(var number, var isSent):
                     _payer.Precedence.Leave(_facts);
-                    return (isSent ? FindEndOfWait() : null) ?? await _view.Await(Claims, number);
+                    return (isSent ? FindEndOfWait() : null) ?? await _view.Await(Claims, number, FindLeft);
                 case Next.AwaitOthers:
                     _obstacle = Shortfall.Taken.Reason;
                     if (_payer.Precedence.Enter(_facts, Amount)) return _view.Rounds.End(Next.WaitFor(Overtaken));
@@ -155,9 +155,12 @@ internal sealed class OrderRun
     private Outcome? FindEndOfWait()
     {
         _sentSince.Now = _sentSince.Before ?? _view.Rounds.Elapsed;
-        var left = _wait - (_view.Rounds.Elapsed - _sentSince.Now);
+        var left = FindLeft();
         return left <= TimeSpan.Zero ? Outcome.Done : left < Rounds.LongestPause ? Outcome.Waiting : null;
     }
+
+    /// <summary>Returns the time that is left for the wait for finality.</summary>
+    private TimeSpan FindLeft() => _wait - (_view.Rounds.Elapsed - _sentSince.Now) ?? TimeSpan.MaxValue;
 
     /// <summary>Decides the transactions that a journal has stored, so that the loop gets only the payees without one.</summary>
     private Task SettleJournal() => _journaled is not { } journaled ? Task.CompletedTask : Run(async () =>
@@ -165,7 +168,7 @@ internal sealed class OrderRun
         var outcome = await journaled.Finish(_payer, _view);
         if (outcome == Outcome.Done || _goal.Cancels || journaled is not { IsSent: true, Undecided: { } stored }) return outcome;
         if (FindEndOfWait() is { } end) return end;
-        await _view.AwaitFinal(stored);
+        await _view.AwaitFinal(stored, FindLeft());
         return Outcome.Waiting;
     });
 

@@ -28,8 +28,11 @@ internal sealed record OrderSeries(string Id, IReadOnlyList<OrderStatus> Orders)
         return view.Rounds.Ask(async () =>
         {
             if (journaled is not null) await journaled.LookUp(view);
-            if (await view.LookUp(claims) is { } whyBehind && claims.Undecided.Any()) throw new NodeException(whyBehind);
-            return await Read(id, claims.Describe(), (name, before) => LookUpRest(view, name, before));
+            var (whyBehind, lacksRest) = await view.LookUpWith(claims, Marks.NameOf(IdOf(id, 1), 0));
+            if (whyBehind is not null && claims.Undecided.Any()) throw new NodeException(whyBehind);
+            return lacksRest
+                ? new OrderSeries(id, [claims.Describe()])
+                : await Read(id, claims.Describe(), (name, before) => LookUpRest(view, name, before));
         });
     }
 

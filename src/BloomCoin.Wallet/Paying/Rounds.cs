@@ -18,6 +18,9 @@ internal sealed class Rounds(IWalletNode node, TimeProvider time, Random random,
     /// <summary>The pause between two rounds is a quarter of the time so far, within these limits.</summary>
     public static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(40), LongestPause = TimeSpan.FromSeconds(1);
 
+    /// <summary>The longest wait at the node. A call notices only afterwards that the node has lost its transaction.</summary>
+    public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(4);
+
     /// <summary>The first and the longest pause for an overloaded node that names none.</summary>
     private static readonly TimeSpan FirstRelief = TimeSpan.FromMilliseconds(250), LongestRelief = TimeSpan.FromSeconds(5);
 
@@ -45,6 +48,9 @@ internal sealed class Rounds(IWalletNode node, TimeProvider time, Random random,
     /// <summary>Whether this round asks all nodes, because one that is cut off may not know it yet.</summary>
     public bool AsksAll => _stalls % Cycle == Cycle - 1;
 
+    /// <summary>Whether this round asks all nodes only because the round before would have refused the order.</summary>
+    public bool ChecksRefusal { get; private set; }
+
     public TimeSpan Elapsed => time.GetElapsedTime(_begun);
 
     /// <summary>How often this round may make a request in a row.</summary>
@@ -53,7 +59,15 @@ internal sealed class Rounds(IWalletNode node, TimeProvider time, Random random,
     public bool HasTime => time.GetElapsedTime(_answered) < Patience && Elapsed < Limit;
 
     /// <summary>Lets the next requests go to one node again.</summary>
-    public void NoteProgress() => _stalls = 0;
+    public void NoteProgress() => (_stalls, ChecksRefusal) = (0, false);
+
+    /// <summary>Returns how long to wait at the node now, in whole seconds. The time doubles with each round without progress.</summary>
+    /// <param name="left">The time that the caller has left for waiting.</param>
+    public TimeSpan FitWait(TimeSpan left)
+    {
+        var most = Math.Floor(Math.Min(left.TotalSeconds, (Limit - Elapsed).TotalSeconds));
+        return TimeSpan.FromSeconds(Math.Clamp(Math.Min(Math.Pow(2, _stalls), most), 1, LongestWait.TotalSeconds));
+    }
 
     /// <summary>Repeats a round until it is done. Returns false if the limit came first.</summary>
     /// <param name="round">Makes one round.</param>
@@ -61,7 +75,7 @@ internal sealed class Rounds(IWalletNode node, TimeProvider time, Random random,
     /// <exception cref="NodeException">The last failure, if asking again does not help.</exception>
     public async Task<bool> Repeat(Func<Task<Outcome>> round, Func<bool>? isPatient = null)
     {
-        (_answered, _failures) = (time.GetTimestamp(), 0);
+        (_answered, _failures, ChecksRefusal) = (time.GetTimestamp(), 0, false);
         while (true)
         {
             cancellation.ThrowIfCancellationRequested();
@@ -71,7 +85,8 @@ internal sealed class Rounds(IWalletNode node, TimeProvider time, Random random,
                 var outcome = await round();
                 if (outcome == Outcome.Done) return true;
                 (_answered, _failures) = (time.GetTimestamp(), 0);
-                if (outcome == Outcome.Doubtful) _stalls = Cycle - 1;
+                ChecksRefusal = outcome == Outcome.Doubtful;
+                if (ChecksRefusal) _stalls = Cycle - 1;
                 if (outcome == Outcome.Waiting)
                 {
                     (pause, _stalls) = (Vary(UsualPause()) - time.GetElapsedTime(begun), _stalls + 1);
@@ -81,7 +96,7 @@ internal sealed class Rounds(IWalletNode node, TimeProvider time, Random random,
             catch (NodeException failure) when (MayPass(failure, ++_failures, isPatient?.Invoke() == true))
             {
                 Note($"{failure.Message}; trying again");
-                pause = PauseAfter(failure, _failures);
+                (pause, ChecksRefusal) = (PauseAfter(failure, _failures), false);
                 if (!failure.IsCrowded) _stalls++;   // asking all nodes would only add to their load
             }
 
@@ -120,15 +135,7 @@ internal sealed class Rounds(IWalletNode node, TimeProvider time, Random random,
     private async Task ExplainWait()
     {
         if (write is null) return;
-        string? reason;
-        try
-        {
-            reason = await node.FindTrouble(cancellation);
-        }
-        catch (NodeException failure)
-        {
-            reason = failure.Message;
-        }
+        var reason = await node.SharedTrouble.Find(node, time, cancellation);
 
         // Other numbers make no new reason: a duration, for example, grows all the time.
         var trouble = reason is null ? null : string.Concat(reason.Where(letter => !char.IsDigit(letter)));

@@ -17,7 +17,7 @@ internal sealed class SharedReads
     private readonly TimeProvider _time;
     private readonly Predecessors _predecessors;
     private readonly Gathering<ValueTuple, Tuple<string, string>> _networks;
-    private readonly Gathering<UInt128, NodeAnswer<Claim?>> _claims;
+    private readonly Gathering<UInt128[], NodeAnswer<Claim?[]>> _singles, _pairs;
     private readonly Gathering<UInt128, NodeAnswer<(CoinList, Claim?)>> _funds, _fundsForRefusals;
 
     /// <summary>The greatest height that a node has shown. It expires, because a network can be restored from a backup.</summary>
@@ -31,11 +31,7 @@ internal sealed class SharedReads
         (Node, _payer, _time, _predecessors, Waits) = (node, payer, time, new(node, payer), new(time));
         _networks = new(time, Gathering.MostAlone, int.MaxValue, async (all, cancellation) =>
             [.. Enumerable.Repeat((await node.GetNetwork(cancellation)).ToTuple(), all.Length)]);
-        _claims = new(time, Gathering.MostAlone, MaxNames, async (names, cancellation) =>
-        {
-            var (claims, whyBehind) = await ReadClaims(names, cancellation);
-            return Array.ConvertAll(claims, claim => new NodeAnswer<Claim?>(claim, whyBehind));
-        });
+        (_singles, _pairs) = (GatherClaims(namesEach: 1), GatherClaims(namesEach: 2));
         (_funds, _fundsForRefusals) = (new(time, 1, int.MaxValue, ReadFunds), new(time, 1, MaxNames, ReadFunds));
     }
 
@@ -50,12 +46,12 @@ internal sealed class SharedReads
         Network ??= await _networks.Ask(default, cancellation);
 
     /// <summary>Returns the claim of each name, from one node; null for a name that has none.</summary>
-    public async Task<NodeAnswer<Claim?[]>> FindClaims(UInt128[] names, CancellationToken cancellation)
+    public Task<NodeAnswer<Claim?[]>> FindClaims(UInt128[] names, CancellationToken cancellation) => names.Length switch
     {
-        if (names is not [var name]) return await ReadClaims(names, cancellation);
-        var (claim, whyBehind) = await _claims.Ask(name, cancellation);
-        return new([claim], whyBehind);
-    }
+        1 => _singles.Ask(names, cancellation),
+        2 => _pairs.Ask(names, cancellation),
+        _ => ReadClaims(names, cancellation),
+    };
 
     /// <summary>Returns the coins, and the claim of a name.</summary>
     /// <param name="name">The name.</param>
@@ -65,8 +61,8 @@ internal sealed class SharedReads
     {
         if (need != ListNeed.Recent || _recent is not var (list, since) || _time.GetElapsedTime(since) > ListLife)
             return await (need == ListNeed.WithClaim ? _fundsForRefusals : _funds).Ask(name, cancellation);
-        var (claim, whyBehind) = await _claims.Ask(name, cancellation);
-        return new((list, claim), whyBehind);
+        var (claims, whyBehind) = await FindClaims([name], cancellation);
+        return new((list, claims[0]), whyBehind);
     }
 
     public async Task<Transaction> Read(Hash256 txid, CancellationToken cancellation) =>
@@ -82,6 +78,13 @@ internal sealed class SharedReads
             return height < _highest.Height;
         }
     }
+
+    private Gathering<UInt128[], NodeAnswer<Claim?[]>> GatherClaims(int namesEach) =>
+        new(_time, Gathering.MostAlone, MaxNames / namesEach, async (calls, cancellation) =>
+        {
+            var (claims, whyBehind) = await ReadClaims([.. calls.SelectMany(names => names)], cancellation);
+            return [.. claims.Chunk(namesEach).Select(own => new NodeAnswer<Claim?[]>(own, whyBehind))];
+        });
 
     private async Task<NodeAnswer<Claim?[]>> ReadClaims(UInt128[] names, CancellationToken cancellation)
     {

@@ -4,6 +4,7 @@ using BloomCoin.Wallet.Paying;
 namespace BloomCoin.Wallet.Sharing;
 
 /// <summary>Lets a few calls wait at the node. When one has its block, the others look their claims up. Thread-safe.</summary>
+/// <remarks>The others' wait does not grow, because those at the node may wait for a later block. They share their look-ups.</remarks>
 internal sealed class SharedWaits(TimeProvider time)
 {
     private readonly Lock _lock = new();
@@ -22,7 +23,8 @@ internal sealed class SharedWaits(TimeProvider time)
     public async Task<FinalPlace?> AwaitFinal(
         Hash256 txid, Func<Task<FinalPlace?>> wait, Func<Task<Claim?>> lookUp, CancellationToken cancellation)
     {
-        for (var (begun, seen) = (time.GetTimestamp(), Volatile.Read(ref _height)); time.GetElapsedTime(begun) < Rounds.LongestPause;)
+        for (var (begun, seen) = (time.GetTimestamp(), Volatile.Read(ref _height));
+            Rounds.LongestPause - time.GetElapsedTime(begun) is { Ticks: > 0 } left;)
         {
             Task? ended = null;
             bool isNews;
@@ -34,8 +36,16 @@ internal sealed class SharedWaits(TimeProvider time)
             }
 
             if (ended is null) return await AwaitAtNode(wait);
-            if (!isNews) await ended.WaitAsync(cancellation);
-            else if (await lookUp() is { IsFinal: true } claim) return claim.Txid == txid ? new(claim.Block!) : null;
+            if (isNews)
+            {
+                if (await lookUp() is { IsFinal: true } claim) return claim.Txid == txid ? new(claim.Block!) : null;
+                continue;
+            }
+
+            await ended.WaitAsync(left, time, cancellation)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            cancellation.ThrowIfCancellationRequested();
+            if (!ended.IsCompleted) break;
         }
 
         return null;

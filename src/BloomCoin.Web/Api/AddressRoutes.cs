@@ -34,7 +34,7 @@ internal static class AddressRoutes
             .WithSummary("Returns the transactions that claim names for a payer")
             .WithDescription("Finds pending transactions and those on the best chain. A name without a claim has no entry. Wallets use "
                 + "this route; to ask whether an id is paid, use `order`.")
-            .ForPayments();
+            .ForClaims();
         SupportRoutes.Map(api);
         api.MapGet("/addresses/{address}/unspent", ListUnspent).WithName("listUnspent").WithSummary("Lists the unspent outputs of an address").WithTags("Addresses")
             .WithDescription("A payment can spend those that are neither immature nor pending. Pages add up to a balance only if "
@@ -71,12 +71,15 @@ internal static class AddressRoutes
     }
 
     private static async Task<Results<Ok<ClaimsFacts>, ProblemHttpResult>> FindClaims(
-        IBloomClient node, [Description("An Ed25519 public key, 64 hexadecimal digits.")] string address,
+        HttpContext http, IBloomClient node, [FromServices] IGatheredLookUps? gathered,
+        [Description("An Ed25519 public key, 64 hexadecimal digits.")] string address,
         [Description(NamesText)] string names, CancellationToken cancellation)
     {
         if (!AddressText.TryParse(address, out var owner, out var fault)) return Problem.Malformed($"{address} {fault}");
         if (ParseNames(names) is not { } wanted) return WrongNames();
-        var found = await node.Ledger.FindClaims(owner, wanted, cancellation);
+        var found = gathered is null ? null : await gathered.TryFindClaims(owner, wanted, cancellation);
+        if (found is null) await ReadGate.TakeLongerWay(http);
+        found ??= await node.Ledger.FindClaims(owner, wanted, cancellation);
         return TypedResults.Ok(new ClaimsFacts(owner.ToString(), [.. found.Select(claim => ClaimFacts.Of(claim))]));
     }
 

@@ -18,23 +18,39 @@ internal sealed class FinalityWaits(IFinalTransactions finals, IBloomClient node
     public ProblemHttpResult? Enter(HttpContext request) => _open.Enter(request);
 
     /// <summary>Returns the transaction when it is final; null when the time is over.</summary>
+    /// <remarks>Without seconds, it only looks for a transaction whose receipt is needed.</remarks>
     /// <exception cref="OperationCanceledException">The node stops, and <see cref="StoppingNode"/> answers.</exception>
-    public async Task<FinalTransaction?> Wait(Hash256 txid, int seconds, ReceiptNeed receipt, CancellationToken cancellation)
+    public async Task<FinalTransaction?> Wait(HttpContext request, Hash256 txid, int? seconds, ReceiptNeed need)
     {
-        var final = await finals.Wait(txid, TimeSpan.FromSeconds(seconds), receipt, cancellation);
-        if (final is null) lifetime.ApplicationStopping.ThrowIfCancellationRequested();
-        return final;
+        if (seconds > 0)
+        {
+            var final = await finals.Wait(txid, TimeSpan.FromSeconds(seconds.Value), need, request.RequestAborted);
+            if (final is null) lifetime.ApplicationStopping.ThrowIfCancellationRequested();
+            if (need == ReceiptNeed.None || final is not { Receipt: null, Found.Confirmations.Quorum: not null }) return final;
+        }
+
+        // A wait reads no older block, which a receipt needs.
+        return need == ReceiptNeed.None
+            ? null
+            : await finals.Find(txid, need, read => reads.ReadForPayment(request, read), request.RequestAborted);
     }
 
-    /// <summary>Returns a receipt from the blocks that were read for waits, or else from the store; or why there is none.</summary>
+    /// <inheritdoc cref="IFinalTransactions.ReadSpent"/>
+    public Task<TransactionOutput?[]?> ReadSpent(FinalTransaction final, CancellationToken cancellation) =>
+        finals.ReadSpent(final, cancellation);
+
+    /// <summary>Returns the receipt that has come with a transaction, or else one from the store; or why there is none.</summary>
     /// <param name="request">The request, which needs a permit to read the store.</param>
     /// <param name="txid">The transaction.</param>
     /// <param name="need">The kind of receipt.</param>
-    /// <param name="final">The result of the request's wait; null if it has none.</param>
+    /// <param name="final">The result of <see cref="Wait"/>.</param>
     public async Task<(Receipt? Receipt, string? WhyNot)> FindReceipt(
-        HttpContext request, Hash256 txid, ReceiptNeed need, FinalTransaction? final) =>
-        (final ?? await finals.FindRecent(txid, need, request.RequestAborted))?.ToReceipt() is { } receipt
-            ? (receipt, null)
-            : await reads.ReadForPayment(
-                request, () => node.Chain.FindReceipt(txid, need == ReceiptNeed.WithSource, request.RequestAborted));
+        HttpContext request, Hash256 txid, ReceiptNeed need, FinalTransaction? final)
+    {
+        (Receipt? Receipt, string? WhyNot) found = (final?.ToReceipt(), null);
+        if (found.Receipt is not null) return found;
+        await reads.ReadForPayment(
+            request, async () => found = await node.Chain.FindReceipt(txid, need == ReceiptNeed.WithSource, request.RequestAborted));
+        return found;
+    }
 }

@@ -9,13 +9,21 @@ internal sealed class LongRequest(HttpContext context, ReadLimiter limiter, obje
     private LongRead? _read;
     private BufferedAnswer? _answer;
 
+    /// <summary>Waits for admission, unless the read has it. Returns false if the read is refused.</summary>
+    public async Task<bool> TryAdmit()
+    {
+        if (_read is not null) return true;
+        _read = await limiter.Admit(caller, isForPayment, context.Abort, context.RequestAborted);
+        if (_read is null) return false;
+        context.Features.Set<IHttpResponseBodyFeature>(_answer = new BufferedAnswer(context, _server, _read));
+        return true;
+    }
+
     /// <summary>Waits for admission and for a permit. Returns false if the read is refused.</summary>
     public async Task<bool> TryBegin()
     {
-        _read = await limiter.Admit(caller, isForPayment, context.Abort, context.RequestAborted);
-        if (_read is null) return false;
-        await _read.Run(context.RequestAborted);
-        context.Features.Set<IHttpResponseBodyFeature>(_answer = new BufferedAnswer(context, _server, _read));
+        if (!await TryAdmit()) return false;
+        await _read!.Run(context.RequestAborted);
         return true;
     }
 

@@ -13,7 +13,7 @@ internal sealed class ReadGate(ReadLimiter limiter, NodeProblems problems) : IMi
     public Task InvokeAsync(HttpContext context, RequestDelegate next) =>
         RouteCost.Of(context) is var cost && cost == RouteCost.Short ? next(context)
         : cost == RouteCost.Funds ? LookUpFunds(context, next)
-        : Read(context, next, isForPayment: cost == RouteCost.Payment);
+        : Read(context, next, cost);
 
     /// <summary>Admits the replay of a stream. The stream has begun, so the replay waits instead of being refused.</summary>
     public async Task<IReplay> AdmitReplay(HttpContext context, CancellationToken cancellation)
@@ -26,25 +26,26 @@ internal sealed class ReadGate(ReadLimiter limiter, NodeProblems problems) : IMi
 
     /// <summary>Runs the long part of a short route whose answer a payment needs.</summary>
     /// <exception cref="LimitExceededException">The read was refused.</exception>
-    public async Task<T> ReadForPayment<T>(HttpContext context, Func<Task<T>> work)
+    public async Task ReadForPayment(HttpContext context, Func<Task> work)
     {
         using var read = await limiter.Admit(new Caller(context), isForPayment: true, abort: null, context.RequestAborted)
             ?? throw new LimitExceededException(ReadLimiter.Refusal);
         await read.Run(context.RequestAborted);
-        return await work();
+        await work();
     }
 
-    /// <summary>Makes the rest of a look-up of funds a long read, because it takes the longer way.</summary>
+    /// <summary>Makes the rest of a look-up a long read, because it takes the longer way.</summary>
     /// <exception cref="LimitExceededException">The read was refused.</exception>
     public static async Task TakeLongerWay(HttpContext context)
     {
         if (!await context.Features.GetRequiredFeature<LongRequest>().TryBegin()) throw new LimitExceededException(ReadLimiter.Refusal);
     }
 
-    private async Task Read(HttpContext context, RequestDelegate next, bool isForPayment)
+    private async Task Read(HttpContext context, RequestDelegate next, RouteCost cost)
     {
-        await using var read = new LongRequest(context, limiter, new Caller(context), isForPayment);
-        if (!await read.TryBegin())
+        await using var read = new LongRequest(context, limiter, new Caller(context), isForPayment: cost != RouteCost.Long);
+        context.Features.Set(read);
+        if (!await (cost == RouteCost.Claims ? read.TryAdmit() : read.TryBegin()))
         {
             await problems.RefuseBusy(context, ReadLimiter.Refusal);
             return;
@@ -89,7 +90,7 @@ internal sealed class ReadGate(ReadLimiter limiter, NodeProblems problems) : IMi
 /// <summary>How much a request reads. A route declares its cost as metadata, unless it is an ordinary long read.</summary>
 internal sealed class RouteCost
 {
-    public static readonly RouteCost Short = new(), Funds = new(), Payment = new(), Long = new();
+    public static readonly RouteCost Short = new(), Funds = new(), Claims = new(), Payment = new(), Long = new();
 
     /// <remarks>A request reads if it is a GET, or needs no more than the right to read. Any other request counts as short.</remarks>
     public static RouteCost Of(HttpContext context) =>
@@ -112,5 +113,8 @@ public static class RouteCosts
 
         /// <summary>Declares a look-up of funds. It must call <see cref="ReadGate.TakeLongerWay"/> before it reads much.</summary>
         internal TRoute ForFunds() => route.WithMetadata(RouteCost.Funds);
+
+        /// <summary>Declares a read for payments that takes its permit only with <see cref="ReadGate.TakeLongerWay"/>.</summary>
+        internal TRoute ForClaims() => route.WithMetadata(RouteCost.Claims);
     }
 }

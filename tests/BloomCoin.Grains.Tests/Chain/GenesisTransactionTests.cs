@@ -70,7 +70,10 @@ public sealed class GenesisTransactionTests
         Assert.Empty(await ledger.ListPayments(0, 1, 10));
     }
 
-    private LedgerGrain Ledger(WriterScene scene) =>
-        new(scene.Store, scene.Coins, new(scene.Store, scene.Coins, null!, _network, null!), new(scene.Coins, _network, null!),
+    private LedgerGrain Ledger(WriterScene scene)
+    {
+        var queries = new BlockQueries(scene.Store, scene.Coins, null!, _network, null!);
+        return new(scene.Store, scene.Coins, queries, new(queries, scene.Coins, TimeProvider.System), new(scene.Coins, _network, null!),
             null!, null!, _network, TimeProvider.System);
+    }
 }

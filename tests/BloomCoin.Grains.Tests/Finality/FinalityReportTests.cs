@@ -165,9 +165,13 @@ public sealed class FinalityReportTests
         Assert.Null(await node.Voting.FindMissing(0));
     }
 
-    private static LedgerGrain LedgerOf(VotingScene node) =>
-        new(node.Storage.Chain, node.Storage.Coins, new(node.Storage.Chain, node.Storage.Coins, node.Storage.Votes, node.Network, null!),
-            new(node.Storage.Coins, node.Network, null!), null!, null!, node.Network, node.Time);
+    private static LedgerGrain LedgerOf(VotingScene node)
+    {
+        var (chain, coins) = (node.Storage.Chain, node.Storage.Coins);
+        var queries = new BlockQueries(chain, coins, node.Storage.Votes, node.Network, null!);
+        return new(chain, coins, queries, new(queries, coins, node.Time), new(coins, node.Network, null!),
+            null!, null!, node.Network, node.Time);
+    }
 
     private static async Task<string?> DescribeUndone(VotingScene node)
     {

@@ -24,6 +24,8 @@ public sealed class GatheredOrdersTests : IIncomingGrainCallFilter, IAsyncLifeti
 
     private Hash256 Payer => _cluster.Miner.Address;
 
+    private LongerWays Longer => _cluster.Services.GetRequiredService<LongerWays>();
+
     public async ValueTask InitializeAsync()
     {
         var network = Owner.NetworkOf(new Owner("miner")).Definition! with { HasClaims = true };
@@ -46,18 +48,70 @@ public sealed class GatheredOrdersTests : IIncomingGrainCallFilter, IAsyncLifeti
     }
 
     [Fact]
-    public async Task A_claim_in_a_block_many_coins_and_too_many_names_are_left_to_the_longer_way()
+    public async Task One_id_of_many_payers_has_only_the_claim_of_each_and_all_share_the_reads()
+    {
+        // Of each three payers, one has its claim in a block, one has it pending, and one has none.
+        var payers = Enumerable.Range(0, 12).Select(number => new Owner($"payer {number}")).ToList();
+        var funding = _cluster.Miner.Key.Sign(Transaction.Create(
+            [new(new(_cluster.Branch.Coinbase(1).Id, 0), default)],
+            [.. payers.Select(payer => new TransactionOutput(10_000, payer.Address))]));
+        var claims = payers.Select((payer, at) => payer.Claim(funding, 7, output: at)).ToList();
+        await Append(_cluster.Branch.Mine(1, funding, claims[0], claims[3]).Mine(1, claims[6]).Mine(1, claims[9]), 21);
+        await _cluster.Submit([.. claims.Where((_, at) => at % 3 == 1)]);
+        var expected = claims.Select((claim, at) => at % 3 == 2 ? "" : $"{claim.Id} {at % 3 == 0}").ToList();
+
+        Assert.Equal(expected, await AskTogether(async payer => (await Read(payer, 6, 7, 7))!.Claims));
+        Assert.Equal(expected, await AskTogether(async payer => (await FindClaims(payer, 6, 7, 7))!));
+        foreach (var payer in payers) await ReadAndCompare(payer.Address, 6, 7);
+
+        async Task<IEnumerable<string>> AskTogether(Func<Hash256, Task<FoundClaim[]>> ask)
+        {
+            var before = _cluster.StoreCalls.Count;
+            var (first, held) = await Hold(() => ask(payers[0].Address));
+            var answers = Task.WhenAll([first, .. payers.Skip(1).Select(payer => ask(payer.Address))]);
+            held.SetResult();
+            var found = await answers;
+            string[] reads = [nameof(ICoinStore.TryFindClaimants), nameof(IChainStore.ReadOutlinesAt), nameof(ICoinStore.FindClaimants)];
+            Assert.Equal([reads[0], reads[1], reads[0], reads[1]], _cluster.StoreCalls.Skip(before).Where(reads.Contains));
+            return found.Select(own => string.Join(' ', own.Select(claim => $"{claim.Txid} {claim.Block is not null}")));
+        }
+    }
+
+    [Fact]
+    public async Task Claims_read_no_coins_and_do_not_wait_behind_funds()
+    {
+        await _cluster.Submit(_cluster.Pay(2, outputs: PayerQuestion.MaxCoins + 1), _cluster.Miner.Claim(_cluster.Branch.Coinbase(1), 7));
+        var (funds, held) = await Hold(() => Read(default));
+        var before = _cluster.StoreCalls.Count;
+        Assert.Null(Assert.Single((await FindClaims(Payer, 7))!).Block);
+        Assert.DoesNotContain(nameof(ICoinStore.ReadFunds), _cluster.StoreCalls.Skip(before));
+        held.SetResult();
+        await funds;
+    }
+
+    [Fact]   // the store has shown the coins that the payment has left, and the mempool has not heard of the failover
+    public async Task A_claim_that_leaves_the_store_after_the_funds_were_read_takes_the_longer_way()
+    {
+        await Append(_cluster.Branch.Mine(1, _cluster.Miner.Claim(_cluster.Branch.Coinbase(1), 6)), 21);
+        await _cluster.Replicate();
+        await Append(_cluster.Branch.Mine(1, _cluster.Miner.Claim(_cluster.Branch.Coinbase(2), 7)), 22);
+        _before.Enqueue(() => Task.Run(_cluster.FailOver));
+        Assert.Null(await Read(Payer, 6, 7));
+        Assert.Equal(1, Longer[LongerWay.Reorganised]);
+    }
+
+    [Fact]
+    public async Task Many_coins_and_too_many_names_are_left_to_the_longer_way()
     {
         Assert.Null(await Read(Payer, new UInt128[Mark.MaxLookedUp + 1]));
-        await Append(_cluster.Branch.Mine(1, _cluster.Miner.Claim(_cluster.Branch.Coinbase(1), 7)), 21);
-        Assert.Null(await Read(Payer, 6, 7));
-        await ReadAndCompare(Payer, 6);
+        Assert.Null(await FindClaims(Payer, new UInt128[Mark.MaxLookedUp + 1]));
 
         var split = _cluster.Pay(2, outputs: PayerQuestion.MaxCoins + 1);
         await _cluster.Submit(split);
         Assert.Null(await Read(Payer));
-        await Append(_cluster.Branch.Mine(1, split), 22);
+        await Append(_cluster.Branch.Mine(1, split), 21);
         Assert.Null(await Read(Payer));
+        Assert.Equal(2, Longer[LongerWay.ManyCoins]);
     }
 
     [Fact]
@@ -81,7 +135,7 @@ public sealed class GatheredOrdersTests : IIncomingGrainCallFilter, IAsyncLifeti
         var payment = _cluster.Miner.Claim(_cluster.Branch.Coinbase(1), 7);
         await _cluster.Submit(payment);
         _before.Enqueue(() => Append(_cluster.Branch.Mine(1, payment), 21));
-        Assert.Null(await Read(Payer, 7));
+        Assert.Equal(21, Assert.Single((await ReadAndCompare(Payer, 7)).Claims).Block?.Height);
 
         _before.Enqueue(() => Append(_cluster.Branch.Mine(1, _cluster.Pay(2)), 22));
         Assert.Equal(22, (await ReadAndCompare(Payer, 8)).Funds.Height);
@@ -113,7 +167,7 @@ public sealed class GatheredOrdersTests : IIncomingGrainCallFilter, IAsyncLifeti
         // The standby lacks the block, and the mempool no longer has its payment.
         _calls.Clear();
         Assert.Null(await Read(Payer, 7));
-        Assert.Equal([LookUp, LookUp], _calls);
+        Assert.Equal((GatheredLookUps.MaxReads, 1), (_calls.Count, Longer[LongerWay.TipsDiffer]));
     }
 
     [Fact]
@@ -163,23 +217,6 @@ public sealed class GatheredOrdersTests : IIncomingGrainCallFilter, IAsyncLifeti
     }
 
     [Fact]
-    public async Task Beside_a_silo_that_lacks_the_methods_payments_go_singly_and_the_methods_are_tried_again_later()
-    {
-        _before.Enqueue(() => throw new TypeLoadException());
-        _before.Enqueue(() => throw new TypeLoadException());
-        foreach (var coin in (int[])[1, 2])
-        {
-            Assert.Null(await Read(Payer, 7));
-            Assert.Equal(SubmitOutcome.Accepted, await Submit(_cluster.Pay(coin).Bytes));
-        }
-
-        _cluster.Time.Advance(TimeSpan.FromSeconds(10));
-        Assert.NotNull(await Read(Payer, 7));
-        Assert.Equal(SubmitOutcome.Accepted, await Submit(_cluster.Pay(3).Bytes));
-        Assert.Equal([LookUp, Singles, "Submit", "Submit", LookUp, Singles], _calls);
-    }
-
-    [Fact]
     public async Task A_lost_mempool_leaves_the_look_up_to_the_longer_way_and_one_that_hangs_ends_it()
     {
         _before.Enqueue(() => throw new SiloUnavailableException());
@@ -203,7 +240,7 @@ public sealed class GatheredOrdersTests : IIncomingGrainCallFilter, IAsyncLifeti
     {
         Assert.NotNull(found);
         Assert.Equal(expected.Funds.Outputs, found.Funds.Outputs);
-        Assert.Equal(expected.Claims, found.Claims);
+        Assert.Equivalent(expected.Claims, found.Claims, strict: true);
         Assert.Equal(expected, found with { Claims = expected.Claims, Funds = found.Funds with { Outputs = expected.Funds.Outputs } });
     }
 
@@ -229,6 +266,9 @@ public sealed class GatheredOrdersTests : IIncomingGrainCallFilter, IAsyncLifeti
 
     private Task<OrderFunds?> Read(Hash256 payer, params UInt128[] names) =>
         _cluster.Services.GetRequiredService<IGatheredLookUps>().TryRead(payer, names, CancellationToken.None);
+
+    private Task<FoundClaim[]?> FindClaims(Hash256 payer, params UInt128[] names) =>
+        _cluster.Services.GetRequiredService<IGatheredLookUps>().TryFindClaims(payer, names, CancellationToken.None);
 
     private async Task<OrderFunds> ReadAndCompare(Hash256 payer, params UInt128[] names)
     {

@@ -92,7 +92,7 @@ public sealed class FinalWaitTests
         await scene.Node.Commit(won, "bc");
         scene.Announce();
         Assert.Equal((1, won.Hash), Describe((await forWon)!));
-        Assert.Equal((false, null), (forLost.IsCompleted, await scene.FindRecent(lost)));
+        Assert.Equal((false, null), (forLost.IsCompleted, await scene.Find(lost)));
     }
 
     [Theory, InlineData(true), InlineData(false)]
@@ -104,16 +104,16 @@ public sealed class FinalWaitTests
         await scene.Node.Commit(lost, "bc");
         var forOther = scene.Wait(others[0]);
         await scene.AwaitReader(1);
-        Assert.NotNull(await scene.FindRecent(lost));
+        Assert.NotNull(await scene.Find(lost));
 
         await scene.Node.Open(standby);
         await scene.Node.Restart();
-        if (isAskedFirst) Assert.Null(await scene.FindRecent(lost));
+        if (isAskedFirst) Assert.Null(await scene.Find(lost));
         await scene.Node.Append(others);
         await scene.Node.Commit(others[1], "bc");
         scene.Announce();
         Assert.Equal(BlockHeader.HashOf((await forOther)!.Found.Header), others[0].Hash);
-        Assert.Null(await scene.FindRecent(lost));
+        Assert.Null(await scene.Find(lost));
     }
 
     [Fact]
@@ -127,7 +127,7 @@ public sealed class FinalWaitTests
         await scene.AwaitReader(1);
 
         await scene.Node.Open(standby);
-        Assert.Null(await scene.FindRecent(blocks[0]));
+        Assert.Null(await scene.Find(blocks[0]));
     }
 
     [Theory, InlineData(true), InlineData(false)]
@@ -139,13 +139,13 @@ public sealed class FinalWaitTests
         var chosen = scene.Node.Make(ours[0], "a")[0];
         var wait = scene.Wait(chosen);
         await scene.AwaitReader(3);
-        Assert.NotNull(await scene.FindRecent(ours[2]));
+        Assert.NotNull(await scene.Find(ours[2]));
 
         await scene.Node.Redefine(new SealerChange(3, scene.Node.Keys("ad")) { Parent = chosen.Hash });
         await scene.Node.Append(chosen);
-        if (isAskedFirst) Assert.Null(await scene.FindRecent(ours[2]));
+        if (isAskedFirst) Assert.Null(await scene.Find(ours[2]));
         Assert.Equal(chosen.Hash, BlockHeader.HashOf((await scene.PollUntil(wait))!.Found.Header));
-        Assert.Null(await scene.FindRecent(ours[2]));
+        Assert.Null(await scene.Find(ours[2]));
     }
 
     [Fact]
@@ -159,10 +159,10 @@ public sealed class FinalWaitTests
         foreach (var block in blocks[..3]) await scene.Node.Commit(block, "bc");
         scene.Announce();
         await scene.AwaitReader(3);
-        Assert.Equal((1, blocks[0].Hash), Describe((await scene.FindRecent(blocks[0]))!));
+        Assert.Equal((1, blocks[0].Hash), Describe((await scene.Find(blocks[0]))!));
 
         await scene.Node.Redefine(new SealerChange(4, scene.Node.Keys("abd")) { Parent = blocks[2].Hash });
-        Assert.Equal((3, blocks[2].Hash), Describe((await scene.FindRecent(blocks[0]))!));
+        Assert.Equal((3, blocks[2].Hash), Describe((await scene.Find(blocks[0]))!));
     }
 
     [Fact]

@@ -26,16 +26,19 @@ internal sealed class WaitScene : IEventLogGrain, IAsyncDisposable
         (Node, _events) = (node, new EventLog(Guid.NewGuid(), Time));
         var (chain, coins, votes) = (Store(all => all.Chain), Store(all => all.Coins), Store(all => all.Votes));
         var grains = Forwarder.Of<IGrainFactory>((_, _) => this);
-        Queries = new BlockQueries(chain, coins, votes, node.Network, grains);
+        (Chain, Queries) = (chain, new BlockQueries(chain, coins, votes, node.Network, grains));
         Reader = new FinalBlockReader(Queries, chain, votes, node.Network, grains, Time, NullLogger<FinalBlockReader>.Instance);
         Finals = new FinalTransactions(
-            Reader, Queries, coins, node.Network, new StoreFailures(Time, NullLogger<StoreFailures>.Instance),
+            Reader, Queries, new GatheredQueries(Queries, coins, Time), new OlderTrees(chain, Time), node.Network,
+            new StoreFailures(Time, NullLogger<StoreFailures>.Instance),
             new ApplicationLifetime(NullLogger<ApplicationLifetime>.Instance), Time);
     }
 
     public VotingScene Node { get; }
 
     public FakeTimeProvider Time { get; } = new();
+
+    public IChainStore Chain { get; }
 
     public BlockQueries Queries { get; }
 
@@ -62,7 +65,9 @@ internal sealed class WaitScene : IEventLogGrain, IAsyncDisposable
     public Task<FinalTransaction?> Wait(Block block) =>
         Finals.Wait(block.Transactions[0].Id, TimeSpan.FromDays(10), ReceiptNeed.Usual, _end.Token).WaitAsync(Eventually.Limit);
 
-    public Task<FinalTransaction?> FindRecent(Block block) => Finals.FindRecent(block.Transactions[0].Id, ReceiptNeed.Usual, _end.Token);
+    /// <summary>Asks for the coinbase of a block. By default, the permit for a long read comes at once.</summary>
+    public Task<FinalTransaction?> Find(Block block, ReadPermit? permit = null) =>
+        Finals.Find(block.Transactions[0].Id, ReceiptNeed.Usual, permit ?? (read => read()), _end.Token);
 
     public Task AwaitReader(int height) => Eventually.True($"the reader is at height {height}", () => Reader.Height == height);
 

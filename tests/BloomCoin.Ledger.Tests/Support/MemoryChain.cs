@@ -112,6 +112,9 @@ internal sealed class MemoryChain : IChainLink, IChainStore
     public Task<IReadOnlyList<BlockOutline>> ReadOutlines(int start, int count, CancellationToken cancellation = default) =>
         throw new NotSupportedException();
 
+    public Task<IReadOnlyDictionary<int, BlockOutline>> ReadOutlinesAt(
+        IReadOnlySet<int> heights, CancellationToken cancellation = default) => throw new NotSupportedException();
+
     public Task<IReadOnlyList<BlockOutline>> ReadOutlines(Hash256 hash, int count, CancellationToken cancellation = default) =>
         throw new NotSupportedException();
 

@@ -13,7 +13,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace BloomCoin.Node.Tests.Web;
 
-/// <summary>The receipts that a node makes from the blocks which it has read for waiting requests.</summary>
+/// <summary>The receipts that a node makes from the blocks which it has read for waits and for other receipts.</summary>
 [UnsupportedOSPlatform("windows"), Trait("Needs", "PostgreSQL")]
 public sealed class RecentReceiptTests(PostgreSqlServer server)
 {
@@ -32,14 +32,22 @@ public sealed class RecentReceiptTests(PostgreSqlServer server)
         using var overHttp = new BloomWallet(http, network.Keys[0]);
         using var overOrleans = client.Node.OpenWallet(network.Keys[0]);
         var finals = node.Services.GetRequiredService<IFinalTransactions>();
+        var order = new WalletOrder(new Payee(network.Keys[0].Address, 1000) { Reference = "rent" });
+        var paid = new Dictionary<string, PayoutPart>();
+
+        // Nobody waits for these, and the reader begins at the last one's block.
+        foreach (var id in (string[])["old", "later", "last"])
+        {
+            paid[id] = (await overHttp.Send(id, order, TimeSpan.Zero)).Parts[0];
+            await Eventually.True($"{id} is final", async () => (await overHttp.FindOrder(id)).State == OrderState.Paid);
+        }
+
         using var end = new CancellationTokenSource();
         var reading = finals.Wait(default, Eventually.Limit, ReceiptNeed.None, end.Token);
 
-        // The source of the first payment is the allocation, and that of the others is in memory.
-        var order = new WalletOrder(new Payee(network.Keys[0].Address, 1000) { Reference = "rent" });
         foreach (var (id, wallet) in new[] { ("first", overHttp), ("second", overOrleans), ("third", overHttp) })
         {
-            var part = (await wallet.Pay(id, order)).Parts[0];
+            var part = paid[id] = (await wallet.Pay(id, order)).Parts[0];
             var txid = part.Transaction.Id;
             var (plain, whole) = (await FromStore(txid, withSource: false), await FromStore(txid, withSource: true));
             Assert.Equal(isPrivate, plain != whole);
@@ -57,6 +65,21 @@ public sealed class RecentReceiptTests(PostgreSqlServer server)
         Assert.Equal(HttpStatusCode.NotFound, await api.Status(HttpMethod.Get, $"transactions/{default(Hash256)}?wait=1&receipt=true"));
         await end.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reading);
+
+        foreach (var (id, first) in paid)
+        {
+            var txid = first.Transaction.Id;
+            var (plain, whole) = (await FromStore(txid, withSource: false), await FromStore(txid, withSource: true));
+            var direct = (await client.Node.Chain.FindWhenFinal(txid, TimeSpan.Zero))!;
+            Assert.Equal((plain, first.Fee), (Print(direct.ToReceipt()), direct.Fee));
+            Assert.Equal(whole, Print(await api.Get($"transactions/{txid}/receipt?source=true", ApiJson.Default.Receipt)));
+            foreach (var wallet in new[] { overHttp, overOrleans })
+            {
+                var again = (await wallet.Pay(id, order)).Parts[0];
+                Assert.Equal((txid, plain, first.Fee), (again.Transaction.Id, Print(again.Receipt), again.Fee));
+                Assert.Equal([txid], (await wallet.FindOrder(id)).Transactions);
+            }
+        }
 
         async Task<string> FromStore(Hash256 txid, bool withSource) =>
             Print((await client.Node.Chain.FindReceipt(txid, withSource)).Receipt);

@@ -8,16 +8,17 @@ namespace BloomCoin.Ledger.Storage;
 internal sealed partial class PostgreSqlChainStore
 {
     /// <summary>
-    /// The largest outputs of each payer, or a row of NULLs. Each row ends with the payer's number, whether the payer has claimed a name in
-    /// its range of the list, and the tip. There is no row unless the claims reach the tip.
+    /// The largest outputs of each payer, or a row of NULLs. Each row ends with the payer's number, how many names in its range of the
+    /// list it has claimed, and the tip. There is no row unless the claims reach the tip.
     /// </summary>
     private const string SelectFunds = $"""
         {PostgreSqlLayout.UseIndexes};
-        SELECT o.*, CAST(a.number AS integer), a.has_claim, t.hash, t.height, t.work
+        SELECT o.*, CAST(a.number AS integer), a.claims, t.hash, t.height, t.work
         FROM (SELECT hash, height, work FROM tip WHERE id = 1 AND claimed = hash OFFSET 0) t
         CROSS JOIN (
-            SELECT a.number, w.id AS owner_id, EXISTS (
-                SELECT FROM claim WHERE name = ANY ((CAST((SELECT @names) AS bytea[]))[a.low : a.high]) AND owner_id = w.id) AS has_claim
+            SELECT a.number, w.id AS owner_id, (
+                SELECT CAST(count(DISTINCT name) AS integer) FROM claim
+                WHERE name = ANY ((CAST((SELECT @names) AS bytea[]))[a.low : a.high]) AND owner_id = w.id) AS claims
             FROM unnest((SELECT @addresses), (SELECT @lows), (SELECT @highs)) WITH ORDINALITY AS a (address, low, high, number)
             LEFT JOIN LATERAL (SELECT id FROM owner WHERE address = a.address OFFSET 0) w ON true OFFSET 0) a
         LEFT JOIN LATERAL (
@@ -30,6 +31,7 @@ internal sealed partial class PostgreSqlChainStore
     /// For each claim that the best chain has: its number in the list and its height, then its block, its txid and its mark. One row of
     /// NULLs if there is none, and no row unless the claims and the history reach the tip.
     /// </summary>
+    /// <remarks>Without "+ 0", the planner may find the maker by its height, and so read a whole block's rows for each claim.</remarks>
     private const string SelectClaimants = $"""
         {PostgreSqlLayout.UseIndexes};
         SELECT found.* FROM (SELECT FROM tip WHERE id = 1 AND claimed = hash AND indexed = hash OFFSET 0) t LEFT JOIN (
@@ -42,7 +44,7 @@ internal sealed partial class PostgreSqlChainStore
                 SELECT h.hash, m.txid, coalesce(o.data, (SELECT address FROM owner WHERE id = o.owner_id)) AS mark
                 FROM (SELECT maker_id FROM entry WHERE height = c.height AND position = c.position LIMIT 1) e
                 JOIN maker m ON m.id = e.maker_id JOIN output o ON o.id = m.id << 20
-                JOIN best_chain p ON p.height = c.height AND m.height = c.height JOIN header h ON h.id = p.header_id OFFSET 0) y ON true
+                JOIN best_chain p ON p.height = c.height AND m.height + 0 = c.height JOIN header h ON h.id = p.header_id OFFSET 0) y ON true
             OFFSET 0) found ON true
         """;
 
@@ -63,25 +65,26 @@ internal sealed partial class PostgreSqlChainStore
                 row =>
                 {
                     tip ??= new ChainTip(HashOf(row, 7), row.GetInt32(8), WorkOf(row, 9));
-                    return (Coin: row.IsDBNull(0) ? null : UnspentOf(row), Number: row.GetInt32(5), HasClaim: row.GetBoolean(6));
+                    return (Coin: row.IsDBNull(0) ? null : UnspentOf(row), Number: row.GetInt32(5), Claimed: row.GetInt32(6));
                 },
                 ("addresses", payers.Select(one => one.Payer.ToArray()).ToArray()), ("names", names), ("lows", lows), ("highs", highs),
                 ("count", count));
             var found = from row in rows
                         group row by row.Number into payer
                         orderby payer.Key
-                        select new StoredPayer([.. payer.Select(row => row.Coin).OfType<Unspent>()], payer.First().HasClaim);
+                        select new StoredPayer([.. payer.Select(row => row.Coin).OfType<Unspent>()], payer.First().Claimed);
             return tip is null ? null : new StoredFunds(tip, [.. found]);
         }, cancellation);
 
-    protected override async Task<IReadOnlyList<StoredClaim?>?> FindInHistory(StoreSession db, IReadOnlyList<PayerClaim> claims)
+    protected override async Task<IReadOnlyDictionary<PayerClaim, StoredClaim?>?> FindInHistory(
+        StoreSession db, IReadOnlyList<PayerClaim> claims)
     {
         var rows = await db.All(
             SelectClaimants,
-            row => (IsClaimed: !row.IsDBNull(0), Found: row.IsDBNull(2) ? null
+            row => (Claim: row.IsDBNull(0) ? null : claims[row.GetInt32(0) - 1], Found: row.IsDBNull(2) ? null
                 : ClaimOf(claims[row.GetInt32(0) - 1].Name, BytesOf(row, 4), HashOf(row, 3), row.GetInt32(1), HashOf(row, 2))),
             ("addresses", claims.Select(claim => claim.Payer.ToArray()).ToArray()),
             ("names", claims.Select(claim => Mark.ToBytes(claim.Name)).ToArray()));
-        return rows.Count == 0 ? null : [.. rows.Where(row => row.IsClaimed).Select(row => row.Found)];
+        return rows.Count == 0 ? null : rows.Where(row => row.Claim is not null).ToDictionary(row => row.Claim!, row => row.Found);
     }
 }

@@ -45,7 +45,7 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source) : Cha
     /// body. Requires a relation h (id, bytes, position).
     /// </summary>
     private const string Outlines = """
-        SELECT h.bytes, length(h.bytes) + length(b.bytes), substring(b.bytes FROM 5 + certificate.length FOR @length)
+        SELECT h.bytes, length(h.bytes) + length(b.bytes), substring(b.bytes FROM 5 + certificate.length FOR @length), h.position
         FROM h JOIN body b ON b.header_id = h.id
         CROSS JOIN LATERAL (SELECT substring(b.bytes FROM 1 FOR 4) AS bytes OFFSET 0) prefix
         CROSS JOIN LATERAL (SELECT get_byte(prefix.bytes, 0) + (get_byte(prefix.bytes, 1) << 8) + (get_byte(prefix.bytes, 2) << 16)
@@ -59,6 +59,14 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source) : Cha
             WHERE c.height >= @start ORDER BY c.height LIMIT @count)
 
         """ + Outlines;
+
+    private const string SelectOutlinesAt = $"""
+        {PostgreSqlLayout.UseIndexes};
+        WITH h AS (
+            SELECT y.id, y.bytes, a.height AS position FROM unnest((SELECT @heights)) AS a (height) CROSS JOIN LATERAL (
+                SELECT h.id, h.bytes FROM best_chain c JOIN header h ON h.id = c.header_id WHERE c.height = a.height OFFSET 0) y)
+        {Outlines}
+        """;
 
     private const string SelectAncestorOutlines = Ancestors + ", h AS (SELECT id, bytes, -n AS position FROM branch) " + Outlines;
 
@@ -165,6 +173,11 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source) : Cha
     public override Task<IReadOnlyList<BlockOutline>> ReadOutlines(int start, int count, CancellationToken cancellation = default) =>
         ReadRows(
             new(SelectOutlines, ("start", start), ("count", count), ("length", OutlineLength)), (_, row) => OutlineOf(row), cancellation);
+
+    public override async Task<IReadOnlyDictionary<int, BlockOutline>> ReadOutlinesAt(
+        IReadOnlySet<int> heights, CancellationToken cancellation = default) => (await ReadRows(
+            new(SelectOutlinesAt, ("heights", heights.ToArray()), ("length", OutlineLength)),
+            (_, row) => (row.GetInt32(3), OutlineOf(row)), cancellation)).ToDictionary();
 
     public override Task<IReadOnlyList<BlockOutline>> ReadOutlines(Hash256 hash, int count, CancellationToken cancellation = default) =>
         Read(db => db.All(SelectAncestorOutlines, OutlineOf, ("hash", hash.ToArray()), ("count", count), ("length", OutlineLength)), cancellation);

@@ -20,21 +20,22 @@ internal sealed partial class SqliteChainStore
     public override Task<StoredFunds?> ReadFunds(IReadOnlyList<PayerNames> payers, int count, CancellationToken cancellation = default) =>
         Read(db => Task.FromResult(FindFunds(db, payers, count)), cancellation);
 
-    protected override Task<IReadOnlyList<StoredClaim?>?> FindInHistory(StoreSession db, IReadOnlyList<PayerClaim> claims)
+    protected override Task<IReadOnlyDictionary<PayerClaim, StoredClaim?>?> FindInHistory(
+        StoreSession db, IReadOnlyList<PayerClaim> claims)
     {
         using SqliteStatement hasHistory = new(db, HasAllHistory), row = new(db, SelectClaimant);
         if (!hasHistory.Run() || SqliteClaims.Find(db, claims) is not { } places)
-            return Task.FromResult<IReadOnlyList<StoredClaim?>?>(null);
-        var found = new List<StoredClaim?>();
+            return Task.FromResult<IReadOnlyDictionary<PayerClaim, StoredClaim?>?>(null);
+        var found = new Dictionary<PayerClaim, StoredClaim?>();
         foreach (var (claim, place) in claims.Zip(places))
         {
             if (place is not { Height: var height, Position: var position }) continue;
-            found.Add(row.With(height).With(position).Run()
+            found[claim] = row.With(height).With(position).Run()
                 ? ClaimOf(claim.Name, row.Bytes(2), new Hash256(row.Bytes(1)), height, new Hash256(row.Bytes(0)))
-                : null);
+                : null;
         }
 
-        return Task.FromResult<IReadOnlyList<StoredClaim?>?>(found);
+        return Task.FromResult<IReadOnlyDictionary<PayerClaim, StoredClaim?>?>(found);
     }
 
     private static StoredFunds? FindFunds(StoreSession db, IReadOnlyList<PayerNames> payers, int count)
@@ -48,7 +49,7 @@ internal sealed partial class SqliteChainStore
             [
                 .. payers.Select(one => new StoredPayer(
                     SqliteQueries.ReadLargest(db, one.Payer, after: null, count),
-                    HasClaim: one.Names.Any(name => claimed.Contains(new PayerClaim(one.Payer, name))))),
+                    Claimed: one.Names.Distinct().Count(name => claimed.Contains(new PayerClaim(one.Payer, name))))),
             ]);
     }
 }

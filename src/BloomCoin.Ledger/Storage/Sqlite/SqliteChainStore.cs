@@ -113,6 +113,17 @@ internal sealed partial class SqliteChainStore(
     public override Task<IReadOnlyList<BlockOutline>> ReadOutlines(int start, int count, CancellationToken cancellation = default) =>
         Read(db => Task.FromResult(SqliteOutlines.Read(db, SelectOutlines, query => query.With(start).With(count))), cancellation);
 
+    public override Task<IReadOnlyDictionary<int, BlockOutline>> ReadOutlinesAt(
+        IReadOnlySet<int> heights, CancellationToken cancellation = default) => Read(db =>
+    {
+        var found = from start in heights
+                    where !heights.Contains(start - 1)
+                    let count = Enumerable.Range(start, heights.Count).TakeWhile(heights.Contains).Count()
+                    from one in SqliteOutlines.Read(db, SelectOutlines, query => query.With(start).With(count)).Index()
+                    select (start + one.Index, one.Item);
+        return Task.FromResult<IReadOnlyDictionary<int, BlockOutline>>(found.ToDictionary());
+    }, cancellation);
+
     public override Task<IReadOnlyList<BlockOutline>> ReadOutlines(Hash256 hash, int count, CancellationToken cancellation = default) =>
         Read(db => Task.FromResult(SqliteOutlines.Read(db, SelectAncestors, query => query.With(hash).With(count))), cancellation);
 

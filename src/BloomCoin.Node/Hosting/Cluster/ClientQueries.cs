@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using System.Reflection;
 using BloomCoin.Abstractions;
+using BloomCoin.Api;
 using BloomCoin.Chain;
+using BloomCoin.Client.Facts;
 using BloomCoin.Grains.Access;
 using BloomCoin.Web.Limits;
 using Orleans.Concurrency;
@@ -11,10 +13,11 @@ namespace BloomCoin.Node.Hosting;
 
 /// <summary>
 /// Runs each query of an Orleans client as a long read of the <see cref="ReadLimiter"/>, unless it is listed as short. A look-up of funds
-/// waits in the <see cref="FundsLine"/> instead, and reaches its grain only if it must take the longer way.
+/// waits in the <see cref="FundsLine"/> instead. A look-up reaches its grain only if it must take the longer way.
 /// </summary>
 /// <remarks>A grain that is not reentrant runs one call at a time by itself. A wait here would also stop its calls for the node.</remarks>
-internal sealed class ClientQueries(ReadLimiter limiter, IGatheredLookUps gathered, TimeProvider time) : IIncomingGrainCallFilter
+internal sealed class ClientQueries(ReadLimiter limiter, IGatheredLookUps gathered, IFinalTransactions finals, TimeProvider time)
+    : IIncomingGrainCallFilter
 {
     /// <summary>Orleans does not say when a caller has left. By default, a client gives up soon after a query has waited so long.</summary>
     public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(8);
@@ -48,10 +51,12 @@ internal sealed class ClientQueries(ReadLimiter limiter, IGatheredLookUps gather
         && !Short.Contains(method);
 
     public Task Invoke(IIncomingGrainCallContext context) =>
-        context.SourceId is { } sender && ClientPort.IsApplication(sender)
-        && _isLong.GetOrAdd((context.Grain.GetType(), context.InterfaceMethod), static call => IsLong(call.Grain, call.Method))
+        context.SourceId is not { } sender || !ClientPort.IsApplication(sender) ? context.Invoke()
+        : _isLong.GetOrAdd((context.Grain.GetType(), context.InterfaceMethod), static call => IsLong(call.Grain, call.Method))
             ? Read(context, sender)
-            : context.Invoke();
+        : context.MethodName == nameof(ILedgerGrain.FindWhenFinal) && context.Request.GetArgument(1) is TimeSpan { Ticks: <= 0 }
+            ? FindFinal(context, sender)
+        : context.Invoke();
 
     private static IEnumerable<MethodInfo> Of<TGrain>(params string[] names) => names.Select(name => typeof(TGrain).GetMethod(name)!);
 
@@ -73,10 +78,39 @@ internal sealed class ClientQueries(ReadLimiter limiter, IGatheredLookUps gather
         else await ReadLong(context, FundsLine.ReaderOf(sender), isForPayment: true, timeout.Token);
     }
 
+    /// <summary>Answers a call that does not wait. Unlike the grain, this filter has the permit for reading an older block.</summary>
+    private async Task FindFinal(IIncomingGrainCallContext context, GrainId sender)
+    {
+        using var timeout = new CancellationTokenSource(LongestWait, time);
+        var final = await finals.Find((Hash256)context.Request.GetArgument(0)!, ReceiptNeed.Usual, ReadBlock, CancellationToken.None);
+        if (final is not null && await finals.ReadSpent(final, CancellationToken.None) is { } spent)
+            final = final with { Fee = TransactionFacts.Of(final.Found.Parse(), spent).Fee };
+        context.Response = Response.FromResult(final);
+
+        async Task ReadBlock(Func<Task> work)
+        {
+            using var read = await Admit(sender, isForPayment: true);
+            await Run(read, work, timeout.Token);
+        }
+    }
+
     private async Task ReadLong(IIncomingGrainCallContext context, object caller, bool isForPayment, CancellationToken timeout)
     {
-        using var read = await limiter.Admit(caller, isForPayment, abort: null, CancellationToken.None)
-            ?? throw new LimitExceededException(ReadLimiter.Refusal);
+        using var read = await Admit(caller, isForPayment);
+        var request = context.Request;
+        if (context.MethodName == nameof(IClaimsGrain.FindClaims)
+            && await gathered.TryFindClaims((Hash256)request.GetArgument(0)!, (UInt128[])request.GetArgument(1)!, CancellationToken.None)
+                is { } claims)
+            context.Response = Response.FromResult(claims);
+        else await Run(read, context.Invoke, timeout);
+    }
+
+    private async Task<LongRead> Admit(object caller, bool isForPayment) =>
+        await limiter.Admit(caller, isForPayment, abort: null, CancellationToken.None)
+        ?? throw new LimitExceededException(ReadLimiter.Refusal);
+
+    private static async Task Run(LongRead read, Func<Task> work, CancellationToken timeout)
+    {
         try
         {
             await read.Run(timeout);
@@ -86,6 +120,6 @@ internal sealed class ClientQueries(ReadLimiter limiter, IGatheredLookUps gather
             throw new LimitExceededException(ReadLimiter.Refusal, late);
         }
 
-        await context.Invoke();
+        await work();
     }
 }

@@ -52,6 +52,10 @@ public abstract partial class ChainStoreRules
         Assert.Equal(TestChain.Headers(chain[4..]), outlines.SelectMany(block => block.Header).ToArray());
         Assert.Equal(TestChain.Headers([chain[3]]), Assert.Single(await Store.ReadOutlines(3, 1)).Header);
         Assert.Empty(await Store.ReadOutlines(10, 5));
+
+        var scattered = await Store.ReadOutlinesAt(new HashSet<int> { 9, 10, 4, 7, 5, 15 });
+        Assert.Equal([4, 5, 7, 9], scattered.Keys.Order());
+        Assert.All(scattered, one => Assert.Equivalent(outlines[one.Key - 4], one.Value));
     }
 
     [Fact]

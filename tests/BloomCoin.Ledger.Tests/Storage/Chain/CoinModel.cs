@@ -85,6 +85,12 @@ internal static class CoinModel
             asked.Select(claim => first.TryGetValue(claim, out var one) ? one.Place : (TransactionPlace?)null),
             await store.ReadClaims(asked));
         Assert.Equal(first.Values.Select(one => one.Found).ToHashSet(), [.. await store.FindClaimants(asked)]);
+        if (await store.TryFindClaimants([.. asked, .. asked.Take(1)]) is { } indexed)
+        {
+            Assert.Equal(first.Keys.ToHashSet(), [.. indexed.Keys]);
+            Assert.All(indexed.Where(one => one.Value is not null), one => Assert.Equal(first[one.Key].Found, one.Value));
+        }
+
         foreach (var name in asked.Select(claim => claim.Name).Distinct().Take(20))
             Assert.True((await store.ReadInputs([], [name])).MayBeClaimed || first.Keys.All(claim => claim.Name != name));
         if (chain.Count > 0) await CheckFunds(store, TestChain.Tip(chain[^1]), [.. asked.Take(40)], first.ContainsKey);
@@ -103,7 +109,8 @@ internal static class CoinModel
         var funds = await store.ReadFunds(payers, Count);
         Assert.Equal((tip, payers.Length), (funds!.Tip, funds.Payers.Length));
         Assert.Equal(
-            payers.Select(one => one.Names.Any(name => isClaimed(new(one.Payer, name)))), funds.Payers.Select(one => one.HasClaim));
+            payers.Select(one => one.Names.Distinct().Count(name => isClaimed(new(one.Payer, name)))),
+            funds.Payers.Select(one => one.Claimed));
         foreach (var same in payers.Zip(funds.Payers).GroupBy(one => one.First.Payer, one => one.Second))
         {
             var amounts = (await store.ReadLargest(same.Key, after: null, Count)).Select(coin => coin.Amount);

@@ -64,6 +64,40 @@ public sealed class StatementCountTests(PostgreSqlServer server)
         Assert.Equal(1, await Count(connectionString, async () => Assert.NotEmpty(await storage.Coins.FindClaimants(claims))));
     }
 
+    [Fact]
+    public async Task Claims_in_a_large_block_among_small_ones_read_a_few_rows_each()
+    {
+        const int Payments = 1000, Asked = 64;
+        var database = await server.CreateDatabase();
+        await (await ChainStorage.OpenPostgreSql(database)).DisposeAsync();
+        await using var source = new PostgreSqlHosts(new NpgsqlConnectionStringBuilder(database) { MaxPoolSize = 1 });
+        var (store, chain) = (new PostgreSqlChainStore(source), TestChain.New(1));
+        var payer = chain[0].Hash;
+        while (chain.Count < 3000) chain.Add(TestChain.Pay(chain[^1], payer));
+        var payments = Enumerable.Range(1, Payments).Select(number => Transaction.Create(
+            [new(new(chain[number].Transactions[0].Id, 0), default)], [new Mark((UInt128)number, 1).ToOutput(), new(100, payer)]));
+        chain.Add(TestChain.Pay(chain[^1], payer, [.. payments]));
+        Assert.True(await store.Append(null, chain));
+        await Run("ANALYZE");
+
+        var before = await CountRows();
+        var found = await store.TryFindClaimants([.. Enumerable.Range(1, Asked).Select(name => new PayerClaim(payer, (UInt128)name))]);
+        Assert.Equal(Asked, found!.Values.Count(claim => claim is not null));
+        Assert.InRange(await CountRows() - before, Asked, 20 * Asked);
+
+        async Task<long> CountRows()
+        {
+            await Run("SELECT pg_stat_force_next_flush()");
+            return (long)(await Run("SELECT CAST(sum(idx_tup_read) AS bigint) FROM pg_stat_user_indexes"))!;
+        }
+
+        async Task<object?> Run(string sql)
+        {
+            await using var command = source.CreateCommand(sql);
+            return await command.ExecuteScalarAsync();
+        }
+    }
+
     internal static async Task<int> Count(string connectionString, Func<Task> work)
     {
         var count = 0;

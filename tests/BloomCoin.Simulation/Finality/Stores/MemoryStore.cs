@@ -195,6 +195,12 @@ internal class MemoryStore(Database database) : IChainStore, ICoinStore, IVoteSt
     Task<IReadOnlyList<StoredClaim>> ICoinStore.FindClaimants(IReadOnlyList<PayerClaim> claims, CancellationToken cancellation) =>
         throw Unused();
 
+    Task<IReadOnlyDictionary<PayerClaim, StoredClaim?>?> ICoinStore.TryFindClaimants(
+        IReadOnlyList<PayerClaim> claims, CancellationToken cancellation) => throw Unused();
+
+    Task<IReadOnlyDictionary<int, BlockOutline>> IChainStore.ReadOutlinesAt(IReadOnlySet<int> heights, CancellationToken cancellation) =>
+        throw Unused();
+
     Task<StoredFunds?> ICoinStore.ReadFunds(IReadOnlyList<PayerNames> payers, int count, CancellationToken cancellation) => throw Unused();
 
     Task<AddressBalance> ICoinStore.ReadBalance(Hash256 address, CancellationToken cancellation) => throw Unused();
