@@ -2,6 +2,8 @@ using BloomCoin.Chain;
 using BloomCoin.Keys;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Testing.Peers;
+using BloomCoin.Wallet;
+using BloomCoin.Wallet.Paying;
 
 namespace BloomCoin.Benchmarks;
 
@@ -68,6 +70,10 @@ internal sealed class Payers : IDisposable
     /// <summary>Returns a payment from the oldest output of one owner to another.</summary>
     public Transaction Pay(int owner, int payee, ulong price) => Pay(owner, _keys[payee].Address, price);
 
+    /// <summary>Returns the payment that an owner's wallet would sign for an id, from the owner's oldest output.</summary>
+    public Transaction Pay(int owner, string id, Payee payee) =>
+        Pay(_keys[owner], _coins[owner], payee.Address, payee.Amount, Marks.Split(id, new WalletOrder(payee), [0])[0].Mark);
+
     /// <summary>Takes one output of each owner, and returns a source of payments that spend only those and their change.</summary>
     public Func<Transaction> SetAside()
     {
@@ -103,10 +109,10 @@ internal sealed class Payers : IDisposable
 
     private Transaction Pay(int owner, Hash256 to, ulong price) => Pay(_keys[owner], _coins[owner], to, price);
 
-    private Transaction Pay(PrivateKey key, Queue<(OutPoint Output, ulong Amount)> coins, Hash256 to, ulong price)
+    private Transaction Pay(PrivateKey key, Queue<(OutPoint Output, ulong Amount)> coins, Hash256 to, ulong price, Mark? mark = null)
     {
         var (output, amount) = coins.Dequeue();
-        TransactionOutput[] outputs = [MarkOf(output), new(price, to), new(amount - price - Fee, key.Address)];
+        TransactionOutput[] outputs = [mark?.ToOutput() ?? MarkOf(output), new(price, to), new(amount - price - Fee, key.Address)];
         var payment = key.Sign(Transaction.Create([new(output, default)], outputs));
         coins.Enqueue((new(payment.Id, (uint)outputs.Length - 1), amount - price - Fee));
         return payment;
