@@ -71,7 +71,7 @@ public sealed class CrowdedFeedTests : IAsyncDisposable
         await _network.Pay(Sealer);
 
         using var balancer = new Balancer(_network[Follower], _network[Sealer]);
-        using var api = new NodeApi(current.Node, token: null, TimeProvider.System, balancer);
+        using var api = new NodeApi(current.Address, token: null, TimeProvider.System, balancer);
         var row = await api.FollowAllPayments(position).FirstAsync(_limit.Token);
 
         Assert.Equal(position!.Value.Height + 1, row.Height);
