@@ -5,7 +5,7 @@ on:
     branches: [main]
   pull_request:
   schedule:
-    - cron: "17 5 * * 1"   # advisories appear without a commit
+    - cron: "17 5 * * 1"   # runs the part sweeps too, and advisories appear without a commit
 
 permissions:
   contents: read
@@ -19,7 +19,9 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [core, nodes, shipping]
+        part: [core, nodes, shipping, sweeps]
+        exclude:
+          - part: ${{ github.event_name == 'schedule' && 'none' || 'sweeps' }}
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:

@@ -53,7 +53,7 @@ public enum ConditionKind
     /// Check the database's load and disk, and with PostgreSQL the links to the server and its standby. To accept the delay, raise
     /// <c>Bloom:SlowAfterMs</c>.
     /// </remarks>
-    // Tests: SlownessTests, SlowPartsTests.
+    // Tests: SlownessTests, SlowPartsTests, SlowCommitsTests.
     DatabaseSlow = 6,
 
     /// <summary>The silo's work waits for the processor, which is throttled, shared or too small for the load.</summary>

@@ -8,7 +8,7 @@ namespace BloomCoin.Architecture.Tests;
 [NeedsLinux("the scripts of the checks"), UnsupportedOSPlatform("windows")]
 public sealed partial class CheckPartsTests : IDisposable
 {
-    private static readonly string[] Parts = ["core", "nodes", "shipping"];
+    private static readonly string[] Parts = ["core", "nodes", "shipping", "sweeps"];
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("bloom-parts-");
 
@@ -41,7 +41,8 @@ public sealed partial class CheckPartsTests : IDisposable
             Assert.All(kinds, kind =>
             {
                 var part = Assert.Single(own, run => Chooses(run.Line, kind)).Part;
-                if (kind.Contains("Needs=Releases")) Assert.Equal("shipping", part);
+                if (kind.Contains("Part=Sweeps")) Assert.Equal("sweeps", part);
+                else if (kind.Contains("Needs=Releases")) Assert.Equal("shipping", part);
             });
             Assert.All(own, run => Assert.Contains(kinds, kind => Chooses(run.Line, kind)));   // the runner fails without any test
         }

@@ -19,7 +19,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
     private static readonly string[] Longest =
     [
         SiloCluster.OneAtATime, SiloCluster.OnSeparateHosts, Waiting.First, Waiting.Second, nameof(Web.ShopNode), nameof(KillTests),
-        nameof(Released.RecordedNetworksTests),
+        nameof(Released.RecordedNetworksTests), nameof(Slowness.SlowPartsTests), nameof(Slowness.SlowCommitsTests),
     ];
 
     /// <summary>The tests in these folders are short and hardly wait, so they keep the processors busy until the end.</summary>

@@ -2,8 +2,8 @@ namespace BloomCoin.Node.Tests;
 
 /// <summary>
 /// Two collections for the classes that spend most of their time waiting for a real timeout of the node. They start first, so that they
-/// wait while other tests use the processors, and tests/run gives the part nodes two more threads for them. Keep both equally long, and
-/// shorter than that part.
+/// wait while other tests use the processors, and tests/run gives each part two more threads for them. Keep both equally long, and
+/// shorter than the part nodes.
 /// </summary>
 internal static class Waiting
 {

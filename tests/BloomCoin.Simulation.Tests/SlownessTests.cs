@@ -14,7 +14,18 @@ public sealed class SlownessTests
     public void A_slow_node_keeps_up_and_names_its_part(string node, string part, int milliseconds) =>
         Assert.Empty(FindBroken(SlowSetting.Sweep.Single(setting => Is(setting, node, part) && setting.Milliseconds == milliseconds)));
 
+    /// <summary>The first delay is the least that the node must name. On a link, its blocks come just in time.</summary>
     [Theory, MemberData(nameof(Parts)), Trait("Part", "Shipping")]
+    public void Three_telling_delays_do_not_run_away(string node, string part)
+    {
+        var all = SlowSetting.Sweep.Where(setting => Is(setting, node, part)).ToList();
+        SlowSetting[] telling = [all.Find(setting => setting.MustBeNamed) ?? At(200), At(100), all[^1]];
+        Assert.Empty(telling.SelectMany(FindBroken).ToList());
+
+        SlowSetting At(int milliseconds) => all.Single(setting => setting.Milliseconds == milliseconds);
+    }
+
+    [Theory, MemberData(nameof(Parts)), Trait("Part", "Sweeps")]
     public void No_delay_of_the_sweep_runs_away(string node, string part) =>
         Assert.Empty(SlowSetting.Sweep.Where(setting => Is(setting, node, part)).SelectMany(FindBroken).ToList());
 

@@ -40,28 +40,13 @@ public sealed class BusyCloudTests : IDisposable
         Assert.Equal("the operator's own", _cloud["setting"]);
     }
 
-    [Fact]
-    public async Task After_a_lasting_failure_of_each_call_in_turn_a_second_run_finishes_with_the_same_keys_and_passwords()
-    {
-        await _cloud.Succeed(Up);
-        var calls = CallsOfAz(_cloud);
-        Assert.InRange(calls.Count, 35, 70);
-        for (var number = 1; number <= calls.Count; number++)
-        {
-            using var cloud = new StandInCloud();
-            cloud["busy"] = $"{number} {Lasting} {PassingErrors[number % PassingErrors.Length]}\n";
+    [Fact]   // BLOOM_TEST_SEED selects other calls
+    public Task After_a_lasting_failure_of_every_fifth_call_a_second_run_finishes_with_the_same_keys_and_passwords() =>
+        FailInTurn(first: 1 + (int.TryParse(Environment.GetEnvironmentVariable("BLOOM_TEST_SEED"), out var seed) ? seed % 5 : 0), step: 5);
 
-            var (code, lines) = await cloud.Run(Up);
-
-            var story = $"{cloud["failing"]}{lines}";
-            Assert.False(lines.Contains(OtherRegion, StringComparison.Ordinal), story);
-            Assert.True(code == 0 || lines.Contains("run this again", StringComparison.Ordinal), story);
-            if (code != 0 || !cloud.Has("setting")) await AssertSecondRunFinishes(cloud);
-            Assert.Equal(cloud[Kept("network/sealer-1.key")], cloud["vault/sealer-key"]);
-            Assert.Equal(cloud[Kept("postgres-password")].Trim(), cloud.Parameter("postgresPassword"));
-            Assert.True(cloud.Has("setting"), story);
-        }
-    }
+    [Fact, Trait("Part", "Sweeps")]
+    public Task After_a_lasting_failure_of_each_call_in_turn_a_second_run_finishes_with_the_same_keys_and_passwords() =>
+        FailInTurn(first: 1, step: 1);
 
     [Theory]
     [InlineData("(ServerIsBusy) try later", 6, false), InlineData("(AuthorizationFailed) no right", 1, false)]
@@ -115,4 +100,26 @@ public sealed class BusyCloudTests : IDisposable
     /// <summary>Returns the calls of the last run without the questions of a long wait, which depend on the time.</summary>
     private static List<string> CallsOfAz(StandInCloud cloud) => [.. cloud.Calls.Where(call =>
         call.StartsWith("az ", StringComparison.Ordinal) && !call.Contains("=='Running'", StringComparison.Ordinal))];
+
+    private async Task FailInTurn(int first, int step)
+    {
+        await _cloud.Succeed(Up);
+        var calls = CallsOfAz(_cloud);
+        Assert.InRange(calls.Count, 35, 70);
+        for (var number = first; number <= calls.Count; number += step)
+        {
+            using var cloud = new StandInCloud();
+            cloud["busy"] = $"{number} {Lasting} {PassingErrors[number / step % PassingErrors.Length]}\n";
+
+            var (code, lines) = await cloud.Run(Up);
+
+            var story = $"{cloud["failing"]}{lines}";
+            Assert.False(lines.Contains(OtherRegion, StringComparison.Ordinal), story);
+            Assert.True(code == 0 || lines.Contains("run this again", StringComparison.Ordinal), story);
+            if (code != 0 || !cloud.Has("setting")) await AssertSecondRunFinishes(cloud);
+            Assert.Equal(cloud[Kept("network/sealer-1.key")], cloud["vault/sealer-key"]);
+            Assert.Equal(cloud[Kept("postgres-password")].Trim(), cloud.Parameter("postgresPassword"));
+            Assert.True(cloud.Has("setting"), story);
+        }
+    }
 }

@@ -22,9 +22,9 @@ public sealed class InterruptedWriteTests(PostgreSqlServer server)
     [Fact]
     public Task An_acknowledged_write_is_stored_whichever_step_is_cancelled() => Search(StatementFault.IsCancelled);
 
-    [Theory, Trait("Part", "Shipping")]
-    [InlineData(StatementFault.TimesOut), InlineData(StatementFault.Fails), InlineData(StatementFault.LosesConnection)]
-    public Task An_acknowledged_write_is_stored_whatever_happens_to_a_step(StatementFault fault) => Search(fault);
+    [Fact, Trait("Part", "Shipping")]   // the searches mostly wait, so they run side by side
+    public Task An_acknowledged_write_is_stored_whatever_happens_to_a_step() =>
+        Task.WhenAll(Search(StatementFault.TimesOut), Search(StatementFault.Fails), Search(StatementFault.LosesConnection));
 
     private async Task Search(StatementFault fault)
     {
@@ -42,7 +42,7 @@ public sealed class InterruptedWriteTests(PostgreSqlServer server)
             else await search.Run<ChainStoreException>(name, end => write(store, end), () => write(twinStore, default));
         }
 
-        TestContext.Current.TestOutputHelper?.WriteLine($"{search.Faults} faults");
+        TestContext.Current.TestOutputHelper?.WriteLine($"{fault}: {search.Faults} faults");
         Assert.True(search.Violations.Count == 0, string.Join('\n', search.Violations));
     }
 
