@@ -1,6 +1,6 @@
 // /address/{address}: its balance and its history.
 import { format } from "./addressText.js";
-import { get } from "./api.js";
+import { get, getCurrent } from "./api.js";
 import { onChange, watchAddress } from "./changes.js";
 import { element, make, patch, replace } from "./dom.js";
 import { columns, pendingBadge, title } from "./facts.js";
@@ -17,22 +17,25 @@ const PageSize = 25;
 
 export async function show(address) {
   const signing = make("div", { id: "signers" });
-  const [balance, history] = await holdingsOf(address, false, ({ signers }) => patch(signing, !signers
+  const [balance, history, , isUsed] = await holdingsOf(address, false, ({ signers }) => patch(signing, !signers
     ? [make("p", { className: "note" }, "This address is a public key. Whoever has its private key can spend what it has received.")]
     : [make("p", { className: "note" },
       `The signers were set in block ${number(signers.height)}. A payment needs ${describeSigners(signers)}:`),
       listKeys(signers, true)]));
   watchAddress(address);
+
+  // Check letters would make a mistyped address look right, so an address that the chain does not know stays as it was typed.
+  const text = isUsed ? format(address.toLowerCase()) : address;
   replace(element("page"), [
     title("Address"),
     make("div", { className: "columns" },
-      make("section", null, make("p", { className: "hash whole" }, format(address.toLowerCase())), signing), balance),
+      make("section", null, make("p", { className: "hash whole" }, text), signing), balance),
     history,
   ]);
 }
 
 // The balance and the history of an address, which follow the chain. The wallet shows them too, with what its owner can pay with now.
-// Calls a function with each answer about the balance, and also returns the first one.
+// Calls a function with each answer about the balance, and also returns the first one, and whether the address has a history.
 export async function holdingsOf(address, isOwn, showMore) {
   const balance = make("section", { className: "balance" }), rows = make("tbody"), empty = make("p", { className: "empty" }, "No payments yet.");
   const more = make("button", { type: "button", className: "more" }, "Show older payments");
@@ -41,9 +44,13 @@ export async function holdingsOf(address, isOwn, showMore) {
   table.id = "table";
   const list = new List(rows, more, "transactions", "txid", one => row(remember(one), isOwn));
   const update = async () => {
-    const [held, page, funds] = await Promise.all([
-      get(`addresses/${address}`), get(`addresses/${address}/history?limit=${PageSize}`),
-      isOwn && get(`addresses/${address}/available`).catch(unlessOutdated)]);
+    const readFunds = () => isOwn && get(`addresses/${address}/available`).catch(unlessOutdated);
+    const [page, ...read] =
+      await Promise.all([get(`addresses/${address}/history?limit=${PageSize}`), get(`addresses/${address}`), readFunds()]);
+
+    // A block can come between the reads, and the balance must count each payment that the history shows in a block.
+    const hasAll = ({ height }) => page.transactions.every(one => (one.height ?? 0) <= height);
+    const [held, funds] = hasAll(read[0]) ? read : [(await getCurrent(`addresses/${address}`, hasAll))[0], await readFunds()];
     replace(balance, [
       make("h2", null, "Balance"), make("p", { className: "figure" }, bloom(held.total)),
       held.immature > 0 && make("p", { className: "note" }, `${bloom(held.immature)} are rewards less than 7 blocks old, which cannot be spent yet.`),
@@ -62,7 +69,7 @@ export async function holdingsOf(address, isOwn, showMore) {
   onChange(update);
   return [balance, make("section", null, make("div", { className: "heading" }, make("h2", null, "History"), table),
     make("table", { className: "history" },
-      columns(["amount", "from or to", "age", "block", "transaction"]), rows), empty, more), first];
+      columns(["amount", "from or to", "age", "block", "transaction"]), rows), empty, more), first, empty.hidden];
 }
 
 // A node that is not current does not claim that nothing can be spent. The page says so, and still shows the history.

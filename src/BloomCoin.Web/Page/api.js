@@ -62,7 +62,7 @@ export const get = (path, decode = decodeJson) => call(path.startsWith("/") ? pa
 
 /**
  * Reads until a node that calls itself current gives a good answer, and returns only that one. Otherwise returns all, the newest first.
- * Each gets the fields isBehind and mayPay from its headers.
+ * Each gets the fields isBehind, mayPay and answeredAt from its headers.
  * @param {string} path
  * @param {(answer: any) => boolean} isGood A node may be behind and not know it yet.
  * @returns {Promise<any[]>}
@@ -71,8 +71,8 @@ export async function getCurrent(path, isGood) {
   /** @type {any[]} */
   const answers = [];
   const decode = (/** @type {Body} */ body) => {
-    const value = decodeJson(body);
-    return value && { ...value, isBehind: body.headers.has("Bloom-Behind"), mayPay: body.headers.get("Bloom-May-Pay") !== "no" };
+    const value = decodeJson(body), { headers } = body, answeredAt = Date.parse(headers.get("Date") ?? "");
+    return value && { ...value, isBehind: headers.has("Bloom-Behind"), mayPay: headers.get("Bloom-May-Pay") !== "no", answeredAt };
   };
   for (let read = 1; read <= Reads; read++) {
     const isLast = read === Reads && answers.length === 0;

@@ -1,26 +1,28 @@
-// The screens of every payment: what is asked, with one button; its progress; and that it is final.
+// The screens of every payment: what is asked, for the payer to review; its progress; and that it is final.
 import { get } from "./api.js";
 import { onChange } from "./changes.js";
 import { listRepeats, lookUp } from "./claims.js";
 import { make, replace, urlWith } from "./dom.js";
-import { describeRow, except, findEarlier, noticeOfEarlier, search, timeOf, withFinal } from "./earlier.js";
+import { findEarlier, search, timeOf, withFinal } from "./earlier.js";
 import { isFinal } from "./final.js";
 import { keySetup, passwordInput } from "./keySetup.js";
 import { Cancelled, digestOf, hasOwnId, idOf, isRefund, join, nameOf, partsOf } from "./marks.js";
 import { chooseOffer } from "./offer.js";
 import * as oldJournal from "./oldJournal.js";
 import { NotPaid, pauses } from "./order.js";
-import { describeOrder } from "./orderState.js";
-import { listPayees, showWhole } from "./orderView.js";
+import { describeOrder, describeUsedName } from "./orderState.js";
+import { listPayees, MaxAboveButtons, showWhole } from "./orderView.js";
 import { payeesOf, pays, readTransaction, sumOf } from "./outputs.js";
 import { lessTheFee, quote } from "./payment.js";
-import { describeProgress } from "./progress.js";
+import { describeProgress, NotCancelled } from "./progress.js";
 import { receiving } from "./receiving.js";
 import { checkRefund, sumRefunds } from "./refunds.js";
+import { byPurpose, describeReview, hasDoubt, readReview, searchFor } from "./review.js";
+import { showReview } from "./reviewView.js";
 import { fault, largeAmount, party, quoted, receiptButton, sentence, ticket, verdict } from "./screen.js";
 import { findKeyFault } from "./signers.js";
 import { counting, describeStanding, isCounted } from "./standing.js";
-import { decide, forgetOrder, fragmentOf, listRemembered, listUndecided, notice, remember } from "./undecided.js";
+import { decide, findWanted, forgetOrder, fragmentOf, listRemembered, nameUndecided, remember, rememberCancelling } from "./undecided.js";
 import { parameter } from "./url.js";
 import { counted, network, parseAmount, price, symbol, transactionLink } from "./values.js";
 import { readWhole } from "./wholeOrder.js";
@@ -34,7 +36,9 @@ import { readWhole } from "./wholeOrder.js";
  * @typedef {Wanted & Earlier & { fee?: number }} Paid
  * @typedef {import("./screen.js").Child} Child
  * @typedef {Signer & { unlock?: (password: string) => Promise<Signer> }} Key
- * @typedef {{ address: string, amount?: number, reference?: string, link: string, outputs?: Order["outputs"] }} Request
+ * @typedef {{ address: string, amount?: number, reference?: string, link: string, outputs?: Order["outputs"],
+ *   isUnchecked?: boolean }} Request
+ * @typedef {{ order: Order, notes?: Child }} Next An order that waits until an undecided one is settled.
  */
 
 /** The most earlier payments that a screen links. */
@@ -51,14 +55,14 @@ const OutputsOfPart = 5;
  * @returns {Order}
  */
 export function orderOf({ address, amount = 0, reference, outputs = [] }, asked, read = parameter) {
-  const order = { payees: [{ address, amount, reference }], outputs }, refunded = read("refunded");
+  const order = { payees: [{ address, amount, reference, isUnchecked: asked.isUnchecked }], outputs }, refunded = read("refunded");
   if (isRefund(order)) return { ...order, refundedBefore: refunded === null ? undefined : Number(refunded) };
   return { ...order, isRequest: asked.amount !== undefined && asked.reference !== undefined, counted: read("counted")?.split(",") };
 }
 
-/** @type {(payees: { address: string, reference?: string }[]) => [string, Child][]} */
+/** @type {(payees: { address: string, reference?: string, isUnchecked?: boolean }[]) => [string, Child][]} */
 const whom = payees => [
-  ["To", payees.length === 1 ? party(payees[0].address) : payees.length > 1 && counted(payees.length, "payee")],
+  ["To", payees.length === 1 ? party(payees[0].address, payees[0].isUnchecked) : payees.length > 1 && counted(payees.length, "payee")],
   ["For", payees.length === 1 && quoted(payees[0].reference)],
   ["Network", quoted(network)],
 ];
@@ -66,9 +70,12 @@ const whom = payees => [
 /** @type {(wanted: Wanted, paid: import("./marks.js").Payee[]) => [string, Child][]} */
 const progressOf = (wanted, paid) => [
   ...whom(wanted.order.payees),
-  ["Order id", quoted(wanted.closes ? tableOf(wanted).id : wanted.id)],
+  ["Name", wanted.order.isTable && quoted(wanted.closes ? tableOf(wanted).id : wanted.id)],
   ["Final so far", paid.length > 0 && `${price(sumOf(paid))} to ${counted(paid.length, "payee")}`],
 ];
+
+/** @param {Wanted} wanted The id of a table is its name, which the ticket has. */
+const idNote = ({ id, order }) => !order.isTable && make("p", { id: "order-id", className: "note" }, `Order id: ${id}`);
 
 /** @type {(verb: string, ...children: Child[]) => HTMLElement} */
 const heading = (verb, ...children) => make("div", { className: "asked" }, make("h1", null, verb), ...children);
@@ -79,8 +86,11 @@ const action = (id, label, onclick, className = "quiet") => make("button", { typ
 /** @param {Wanted} wanted */
 const isSent = ({ id, payer, isSent }) => isSent || listRemembered(payer).some(one => one.id === id);
 
-/** @type {(id: string, words?: string) => HTMLElement} */
-const warning = (id, words) => make("p", { id, className: "sentence warning", hidden: !words }, words);
+/** @type {(id: string, ...words: Child[]) => HTMLElement} */
+const remark = (id, ...words) => make("p", { id, className: "sentence remark" }, ...words);
+
+/** @param {Earlier} payment A payment that this browser has sent stays the same one when the node gets it. */
+const keysOf = ({ txid, orderId }) => [txid, orderId].filter(Boolean);
 
 /**
  * Adds the amount and the fee that a final transaction has paid. The id of a refund or of all coins does not fix the amount.
@@ -90,20 +100,15 @@ const warning = (id, words) => make("p", { id, className: "sentence warning", hi
  */
 async function describe(wanted, { txid, block } = { txid: "" }) {
   const transaction = await readTransaction(txid);
-  return { ...wanted, txid, isFinal: true, time: block?.time, amount: sumOf(payeesOf(transaction)), fee: transaction.fee };
+  const amount = sumOf(payeesOf(transaction));
+  return { ...wanted.order.payees[0], ...wanted, txid, isFinal: true, time: block?.time, amount, fee: transaction.fee };
 }
 
 /** @type {(entry: oldJournal.Entry, order: Order) => Paid} */
-const describeOld = (entry, order) => ({ ...entry, order, isFinal: true, time: entry.block?.time });
+const describeOld = (entry, order) => ({ ...order.payees[0], ...entry, order, isFinal: true, time: entry.block?.time });
 
 /** @type {(wanted: Wanted) => Order} Returns the table, with its name, of which an order pays all rows or the rest. */
 const tableOf = ({ id, order }) => order.table ?? { ...order, id };
-
-/**
- * Searches the payments that an order could repeat. A refund of the till or the wallet needs no search: checkRefund counts the others.
- * @type {(payer: string, order: Order) => ReturnType<typeof search>}
- */
-const searchFor = async (payer, order) => order.refundedBefore === undefined ? search(payer) : { rows: [] };
 
 /** Leads back to the till from which a refund was opened, or to the wallet. */
 function exitUrl() {
@@ -174,11 +179,9 @@ export class Checkout {
    * Shows an order, whether a link, a form, a reload or a reminder has led to it. An earlier payment with its id is decided first.
    * @param {Order} asked
    * @param {Child} [notes] What the payer must know before paying.
-   * @param {object} [occasion]
-   * @param {boolean} [occasion.isAgain] Whether the payer wants to pay a request again.
-   * @param {string} [occasion.begunId] An id for which some node may have a transaction.
+   * @param {string} [begunId] An id for which some node may have a transaction.
    */
-  async open(asked, notes, { isAgain, begunId } = {}) {
+  async open(asked, notes, begunId) {
     const payer = this.#key.address, digest = await digestOf(asked), order = { ...asked };
     const { latest: old } = await oldJournal.find(payer, order);
     if (old && !old.block) return void this.#run({ ...old, order, isSent: true }, { isEarlier: true });
@@ -188,7 +191,7 @@ export class Checkout {
     }
 
     order.id ??= await idOf(order);
-    const [{ found, nextId }, { rows }] = await Promise.all([listRepeats(payer, order.id), searchFor(payer, order)]);
+    const { found, nextId } = await listRepeats(payer, order.id);
     const payments = found.filter(claim => claim.digest !== Cancelled), [last, paidLast] = [found.at(-1), payments.at(-1)];
     const refunds = payments.map(claim => claim.txid);
     const next = { id: nextId, payer, order, amount: sumOf(order.payees), refunds, isSent: nextId === begunId };
@@ -200,10 +203,7 @@ export class Checkout {
     const isPaid = paidLast && isFinal(paidLast.block)
       && pays(await readTransaction(paidLast.txid), order.payees, order.isAll || isRefund(order));
     const own = isPaid ? await describe({ ...next, id: paidLast.id }, paidLast) : old && describeOld(old, order);
-    const earlier = withFinal(findEarlier(rows, order)[0], own ? [own] : []);
-    const { screen } = chooseOffer(order, { earlier, isBegun: isSent(next), isAgain });
-    if (screen === "ask") await this.#ask(next, notes, { earlier: [earlier] });
-    else await this.#showStanding(next, { notes, own, known: earlier });
+    await this.#ask(next, notes, { known: own && order.refundedBefore === undefined ? [own] : [] });
   }
 
   /**
@@ -231,10 +231,10 @@ export class Checkout {
    * @param {oldJournal.Entry} [old] Its final payment in the old journal.
    */
   async #openTable(table, notes, old) {
-    if (table.id !== undefined) return this.#showTable(table, notes);
+    if (table.id !== undefined) return this.#showTable(table, { notes, isEntered: true });
     const payer = this.#key.address, { found, nextId } = await listRepeats(payer, await idOf(table));
     const id = listRemembered(payer).some(one => one.id === nextId) ? nextId : found.at(-1)?.id;
-    if (id) return this.#showTable({ ...table, id }, notes);
+    if (id) return this.#showTable({ ...table, id }, { notes, isEntered: true });
     const own = old && describeOld(old, table);
     if (own) return this.#showStanding(own, { own });
     throw new Error("Give this payment a name, such as its month. The network pays each name once, also if you enter the table again.");
@@ -243,9 +243,13 @@ export class Checkout {
   /**
    * Shows who is paid under the name of a table, and what can still be done. Asks for the payment if the name is unused.
    * @param {Order} table Without payees, only its name is known.
-   * @param {Child} [notes]
+   * @param {object} [occasion]
+   * @param {Child} [occasion.notes]
+   * @param {boolean} [occasion.isEntered] Whether the payer has entered the table just now, and so may expect that it is paid now.
+   * @param {string} [occasion.begunId] The id of the payment that the payer resumes, which may be that of the table's rest.
+   * @param {string} [occasion.paidHeadline]
    */
-  async #showTable(table, notes, paidHeadline = "You paid before") {
+  async #showTable(table, { notes, isEntered, begunId, paidHeadline = "You paid before" } = {}) {
     const payer = this.#key.address, rows = table.payees.length > 0 ? table : undefined, signal = this.close(), problem = fault();
     let shown = "";
     const refresh = async () => {
@@ -254,21 +258,26 @@ export class Checkout {
         { paidParts: due.paidParts, own: claims.map(claim => claim.txid) });
       const now = JSON.stringify([stage, claims.map(({ txid, block }) => [txid, isFinal(block)])]);
       if (signal.aborted || now === shown) return;
-      if (due && stage === "unused") return ask();
+      if (due && (stage === "unused" || (due.id === begunId && due.paidParts === 0))) return ask();
       shown = now;
       const isOpen = openIds.length > 0, state = describeOrder(whole, table.payees, rows ? paidHeadline : "Paid");
       const part = (/** @type {string} */ id) => ({ id, payer, order: { ...join([]), isTable: true, table }, amount: 0n, isSent: true });
       for (const id of whole.endedIds) forgetOrder(part(id));
       const complain = (/** @type {Error} */ failure) => problem.textContent = failure.message;
       const close = () => this.#askToClose({ ...part(nextId), closes: true }, state.less).catch(complain);
-      replace(this.element, [...showWhole(whole, state),
-        state.main === "rest" && action("rest", "Continue with the other rows", () => ask()?.catch(complain), "primary"),
-        state.main === "close" && action("close", "Close this name", close, "primary"),
-        state.main !== "done" && problem,
-        isOpen && action("cancel-order", "Cancel the rest", () => this.#cancelOrder(part(openIds[0]))),
-        make("a", { id: "done", className: `button ${state.main !== "done" || isOpen ? "quiet" : "primary"}`, href: exitUrl() },
-          isOpen ? "Leave this page" : "Done"),
-        stage === "complete" && claims.length === 1 && receiptButton(claims[0].txid, whole.payments.length)]);
+      const used = isEntered && describeUsedName(whole);
+      const main = isOpen && stage !== "pending" && findWanted(payer, openIds[0])?.isCancelling ? "cancel" : state.main;
+      const rank = (/** @type {boolean} */ isMain) => isMain ? "primary" : "quiet";
+      replace(this.element, [
+        used && make("div", { id: "used" }, make("p", null, used.fact), make("ul", null, used.ways.map(way => make("li", null, way)))),
+        ...showWhole(whole, [
+          state.main === "rest" && action("rest", "Continue with the other rows", () => ask()?.catch(complain), rank(main === "rest")),
+          state.main === "close" && action("close", "Close this name", close, "primary"),
+          state.main !== "done" && problem,
+          isOpen && action("cancel-order", "Cancel the rest", () => this.#cancelOrder(part(openIds[0])), rank(main === "cancel")),
+          make("a", { id: "done", className: `button ${rank(main === "done" && !isOpen)}`, href: exitUrl() },
+            isOpen ? "Leave this page" : "Done"),
+          stage === "complete" && claims.length === 1 && receiptButton(claims[0].txid, whole.payments.length)], state)]);
     };
     await refresh();
     if (!signal.aborted) this.#follow(refresh);
@@ -283,13 +292,14 @@ export class Checkout {
     const { payer } = wanted, table = tableOf(wanted), problem = fault(), order = { outputs: [{ address: payer, amount: 1 }] };
     const funds = await lookUp(payer, [], one => !quote(order, one, payer).isShort), cost = quote(order, funds, payer);
     const back = () => this.#showTable(table).catch(failure => problem.textContent = failure.message);
+    const list = listPayees(less.map(row => ({ ...row, state: "less than the table asks, under this name" })));
+    const isLong = less.length > MaxAboveButtons;
     this.close();
     this.#render(heading("Close this name"), ticket([["Name", quoted(table.id)], ["Fee", price(cost.fee)]]),
       sentence("A closed name pays nothing more, on any device. It then shows only what it has paid, so note these differences now."),
-      listPayees(less.map(row => ({ ...row, state: "less than the table asks, under this name" }))),
-      this.#cancellingForm({ ...wanted, feeRate: funds.fee_rate }, "close-now", "Close the name",
+      !isLong && list, this.#cancellingForm({ ...wanted, feeRate: funds.fee_rate }, "close-now", "Close the name",
         findKeyFault(this.#key, funds.signers) ?? cost.fault),
-      action("back", "Back", back), problem);
+      action("back", "Back", back), problem, isLong && list);
   }
 
   /** Ends the screen, and returns the signal that ends the next one. */
@@ -323,114 +333,133 @@ export class Checkout {
     while (this.element.firstChild === shown && !await show().then(() => true, () => false)) await pause();
   }
 
-  #cancelButton(label = "Cancel", isMain = false) {
+  #cancelButton(label = "Cancel", className = "quiet") {
     return action("cancel", label, () => {
       this.close();
       this.#cancel();
-    }, isMain ? "primary" : "quiet");
+    }, className);
   }
 
   /**
+   * Shows the price of an order and the key's recent payments to its payees, and lets the payer decide.
    * @param {Wanted} wanted
    * @param {Child} [notes]
-   * @param {object} [known]
-   * @param {Earlier[][]} [known.earlier] What the key has paid to each payee.
-   * @param {number} [known.paidParts] Those of a table that was begun.
-   * @param {string[]} [known.own] The txids of the table's other rows.
+   * @param {object} [facts]
+   * @param {Earlier[]} [facts.known] The payments that were found by the order's id.
+   * @param {number} [facts.paidParts] Those of a table that was begun.
+   * @param {string[]} [facts.own] The txids of the table's other rows.
    */
-  async #ask(wanted, notes, { earlier, paidParts = 0, own = [] } = {}) {
-    const { id, payer, order, refunds = [] } = wanted, key = this.#key, signal = this.close(), isBegun = isSent(wanted);
+  async #ask(wanted, notes, { known, paidParts = 0, own = [] } = {}) {
+    const { id, payer, order, refunds = [] } = wanted, key = this.#key, signal = this.close();
+    const begun = isSent(wanted) ? findWanted(payer, id) ?? wanted : undefined, verb = isRefund(order) ? "Refund" : "Pay";
     const password = key.unlock && passwordInput("unlock"), problem = fault(), lack = fault();
-    const top = make("div", { className: "steps" }), verb = isRefund(order) ? "Refund" : "Pay";
-    const button = make("button", { id: "confirm", className: "primary", disabled: true }, verb);
+    const [top, above, answers, below] = Array.from({ length: 4 }, () => make("div", { className: "steps" }));
+    const button = make("button", { type: "button", id: "confirm", onclick: () => begin(pay) });
     const less = make("button", { type: "button", id: "less", hidden: true }, "Take the fee from the refund");
     const topUp = make("div", { className: "top-up", hidden: true }, receiving(payer));
-    const isPayee = (/** @type {{ address: string }} */ one) => order.payees.some(payee => payee.address === one.address);
-    const ownRequest = isPayee(key) && order.isRequest ? "This request is your own. The till does not count what its key pays." : undefined;
+    const paysSelf = order.payees.some(payee => payee.address === payer);
+    const ownRequest = paysSelf && order.isRequest ? "This request is your own. The till does not count what its key pays." : undefined;
     const parts = partsOf(order), blanks = Array(OutputsOfPart * (parts.length - paidParts - 1)).fill({ address: "", amount: 0 });
-    const { payees, outputs } = join(parts.slice(paidParts)), rest = { ...order, outputs: [...outputs, ...blanks] };
+    const { payees, outputs } = join(parts.slice(paidParts)), rest = { ...order, payees, outputs: [...outputs, ...blanks] };
     const name = await nameOf(id, paidParts), { latest: old } = await oldJournal.find(payer, order);
-    const list = make("div", { hidden: !order.isTable }), repeat = warning("earlier"), hasNotice = order.refundedBefore === undefined;
-    const reach = warning("reach");
-    const others = (await listUndecided(payer)).filter(other => other.id !== id && other.order.payees.some(isPayee));
 
-    /** @type {import("./offer.js").Offer["main"] | undefined} */
-    let main;
-    let agreed = wanted, isBusy = false;
-    const begin = async (/** @type {boolean} */ cancels) => {
+    /** @type {import("./review.js").Review | undefined} What the payer has seen first, and what the screen shows now. */
+    let first, /** @type {typeof first} */ review;
+    let agreed = wanted, isBusy = false, hadDoubt = false, shown = "", /** @type {HTMLElement | false} */ mainButton = false;
+    const begin = async (/** @type {(signer: Signer) => unknown} */ act) => {
       if (isBusy) return;
       isBusy = true;
       try {
         const signer = key.unlock ? await key.unlock(password.value) : key;
-        if (!cancels && !await oldJournal.close(agreed, old)) await this.open(order, notes);
-        else if (!signal.aborted) this.#run(agreed, { signer, cancels });
+        if (!signal.aborted) await act(signer);
       } catch (failure) {
         [problem.textContent, isBusy] = [/** @type {Error} */ (failure).message, false];
       }
     };
-    const onsubmit = (/** @type {Event} */ event) => {
-      event.preventDefault();
-      begin(false);
+    const pay = async (/** @type {Signer} */ signer) => {
+      if (!await oldJournal.close(agreed, old)) return this.open(order, notes);
+      review?.ended.forEach(forgetOrder);   // the payer has seen their end now
+      if (!signal.aborted) this.#run(agreed, { signer });
     };
-    const notices = others.map(other => notice(other, true)), mayCancel = isBegun && paidParts === 0;
-    const draw = () => {
-      const cancel = mayCancel && action("cancel-order", "Cancel the payment", () => begin(true), main === "cancel" ? "primary" : "quiet");
-      const leave = this.#cancelButton(isBegun ? "Leave this page" : main === "pay" ? "Cancel" : "Do not pay", main === "leave");
-      button.className = main === "pay" ? "primary" : "";
-      replace(this.element, [top, list, notes, isPayee(key) && !ownRequest && sentence("This pays your own address."), ...notices,
-        repeat, reach,
-        (isBegun || own.length > 0) && warning("begun", own.length > 0 ? "This pays only the rows that this name has not paid."
-          : "This payment was begun, and is not decided. Unless you cancel it, it can still be made."),
-        make("form", { onsubmit }, password && make("label", null, "Password of your key", password), problem, lack,
-          main === "cancel" ? cancel : main === "leave" && leave, button),
-        less, main !== "cancel" && cancel, topUp, main !== "leave" && leave]);
+
+    /** @type {(id: string, label: string, target: () => Wanted, className: string, next?: Next) => HTMLElement} */
+    const cancelling = (id, label, target, className, next) => action(id, label,
+      () => begin(signer => this.#run({ ...target(), feeRate: agreed.feeRate }, { signer, cancels: true, next })), className);
+
+    /** @type {(other: Wanted, className: string) => HTMLElement} Only a table's screen shows whom its cancellation leaves unpaid. */
+    const settling = (other, className) => other.order.isTable
+      ? make("a", { id: "settle", className: `button ${className}`, href: `wallet#${fragmentOf(other)}` },
+        "Finish or cancel the earlier table")
+      : cancelling("settle", "Cancel the earlier payment", () => other, className, { order: order.table ?? order, notes });
+
+    /** @param {import("./review.js").Review} now */
+    const draw = now => {
+      const { undecided, limit } = now;
+      const { main, other } = chooseOffer(order, { hasDoubt: hadDoubt, begun, undecided: undecided[0] });
+      const words = describeReview(rest, now), { list, isLong } = showReview(rest, now), rank = main ? "primary" : "answer";
+      const cancel = (/** @type {string} */ className) =>
+        cancelling("cancel-order", `Cancel ${paidParts > 0 ? "the rest" : "this payment"}`, () => agreed, className);
+      const second = other === "cancel" ? cancel(rank) : other === "settle" ? settling(undecided[0], rank)
+        : other === "leave" && this.#cancelButton(begun ? "Leave this page" : "Already paid", rank);
+      [button.className, mainButton] = main === "pay" ? ["primary", button] : main ? ["", second] : ["answer", false];
+      replace(above, [!isLong && list, notes, paysSelf && !ownRequest && sentence("This pays your own address."),
+        words !== "" && remark("earlier", words), limit && remark("reach", limit),
+        ...undecided.map((one, at) => remark(`undecided-${at}`, ...nameUndecided(one), " is not decided, and can still be made.")),
+        (begun || own.length > 0) && remark("begun", begun?.isCancelling ? NotCancelled
+          : own.length > 0 ? "This pays only the rows that this name has not paid."
+          : "This payment was begun, and is not decided. Unless you cancel it, it can still be made.")]);
+      replace(answers, [main ? (main === "pay" ? [button] : [second, button]) : make("div", { className: "pair" }, button, second), less,
+        begun && paidParts === 0 && other !== "cancel" && cancel("quiet"),
+        other !== "leave" && this.#cancelButton(begun || other ? "Leave this page" : "Cancel")]);
+      replace(below, [isLong && list]);
     };
     const refresh = async () => {
-      const { rows, limit } = await searchFor(payer, order);   // first, so that a payment with this id is not taken for another one
+      const found = await searchFor(payer, order);   // first, so that a payment with this id is not taken for another one
       const [funds, refund] = await Promise.all([
         lookUp(payer, [name], one => !quote(rest, one, payer).isShort), checkRefund(payer, order, refunds)]);
+      const claim = funds.claims.find(one => one.name === name), since = agreed.begunAt ?? (begun ? begun.begunAt ?? 0 : found.now);
+      const now = await readReview({ id, payer, order: rest }, found, { since, own: [claim?.txid, ...own], known });
       if (signal.aborted) return;
-      const claim = funds.claims.find(one => one.name === name);
       if (isFinal(claim?.block)) return void this.#run({ ...wanted, isSent: true }, { isEarlier: true });
 
-      // A button that the payer has already read never changes its meaning.
-      const found = findEarlier(rows, { ...order, payees }, [claim?.txid, ...own]), seen = earlier ??= found;
-      const news = hasNotice ? except(found.flat(), seen.flat()) : [];
-      if (news.length > 0 && order.isTable) return this.#showOutdated(order, notes);
-      if (news.length > 0) return this.#showStanding({ ...wanted, order: counting(order, seen[0]) }, { notes, known: news });
-      const before = found.map((some, at) => withFinal(some, seen[at]));
-      const words = hasNotice ? noticeOfEarlier({ ...order, payees }, before) : undefined;
-      const states = payees.map((payee, at) => describeRow(payee, before[at]));
-      Object.assign(repeat, { hidden: !words, textContent: words ?? "" });
-      if (limit) Object.assign(reach, { hidden: false, textContent: limit });
-      if (order.isTable && list.dataset.shown !== JSON.stringify(states)) {
-        list.dataset.shown = JSON.stringify(states);
-        replace(list, [listPayees(payees.map((payee, at) => ({ ...payee, state: states[at], isWarning: true })))]);
-      }
+      // No tap pays beside a doubt that has come after the payer began to read.
+      const seen = (first ??= now).accounts.flatMap(one => [...one.doubts, ...one.others]), keys = new Set(seen.flatMap(keysOf));
+      const news = now.accounts.flatMap(one => one.doubts).filter(one => !keysOf(one).some(key => keys.has(key)));
+      const same = order.isTable ? [] : byPurpose(news, payees[0])[0].filter(one => one.txid);
+      if (same.length > 0) return this.#showStanding(wanted, { notes, known: same, seen });
+      if (news.length > 0) return this.#showOutdated(order, notes);
 
       const cost = quote(rest, funds, payer), obstacle = findKeyFault(key, funds.signers) ?? ownRequest ?? refund.fault;
-      agreed = { ...wanted, amount: order.isAll ? cost.amount : wanted.amount, feeRate: funds.fee_rate };
+      agreed = { ...wanted, amount: order.isAll ? cost.amount : wanted.amount, feeRate: funds.fee_rate, begunAt: since };
       replace(top, [heading(verb, largeAmount(cost.amount)), ticket([
         ...whom(payees),
+        ["Name", order.isTable && quoted(id)],
         ["Fee", cost.join ? "a little, to join many small coins" : cost.fee > 0 && `${blanks.length ? "about " : ""}${price(cost.fee)}`],
         ["You have", !cost.isShort && price(funds.available)],
-        ["Order id", quoted(id)],
       ])]);
       const lower = cost.isShort && isRefund(order) && !obstacle && lessTheFee(order, funds, payer, refund.fees ?? 0);
       Object.assign(less, { hidden: !lower, onclick: () => lower && this.open(lower, sentence("The fee is taken from the refund.")) });
-      button.textContent = `${verb} ${price(cost.amount)}${words ? " more" : ""}`;
+      hadDoubt ||= hasDoubt(now);   // otherwise paying could take the place of the button that the payer is about to tap
+      const state = JSON.stringify(now, (_, value) => typeof value === "bigint" ? `${value}` : value);
+      if (state !== shown) draw(now);
+      [review, shown] = [now, state];
+      button.textContent = `${verb} ${price(cost.amount)}${hadDoubt ? " as well" : ""}`;
       button.disabled = (obstacle ?? cost.fault) !== undefined;
       [lack.textContent, topUp.hidden] = [obstacle ?? cost.fault ?? "", obstacle !== undefined || !cost.isShort];
-
-      // Paying never takes the place of another main button, for the same reason.
-      const offer = chooseOffer({ ...order, payees }, { earlier: hasNotice ? before.flat() : [], isBegun: mayCancel, isAgain: true,
-        undecided: others.map(other => other.order), isCutShort: limit !== undefined });
-      if (offer.main === main || (main && main !== "pay")) return;
-      main = offer.main;
-      draw();
     };
     await refresh();
-    if (!signal.aborted) this.#follow(refresh);
+    if (signal.aborted) return;
+
+    // The key Enter in the field of the password answers no doubt.
+    const onsubmit = (/** @type {Event} */ event) => {
+      event.preventDefault();
+      if (mainButton) mainButton.click();
+    };
+    this.#render(top, above,
+      make("form", { onsubmit }, password && make("label", null, "Password of your key", password), problem, lack, answers),
+      topUp, below, idNote(wanted));
+    scrollTo(0, 0);
+    this.#follow(refresh);
   }
 
   /**
@@ -440,15 +469,20 @@ export class Checkout {
    * @param {Signer} [task.signer] Without one, it only follows what the nodes have.
    * @param {boolean} [task.cancels]
    * @param {boolean} [task.isEarlier] Whether a payment that this screen has not signed is no news of this browser.
+   * @param {Next} [task.next]
    */
-  async #run(wanted, { signer, cancels, isEarlier = true }) {
-    const { id, order, amount, closes } = wanted, signal = this.close(), run = { ...wanted, isSent: isSent(wanted) };
+  async #run(wanted, { signer, cancels, isEarlier = true, next }) {
+    const { id, order, amount, closes } = wanted, signal = this.close();
+    const isCancelling = signer ? cancels : (findWanted(wanted.payer, id) ?? wanted).isCancelling;
+    const run = { ...wanted, isSent: isSent(wanted), isCancelling };
     const figure = () => amount > 0 && largeAmount(amount);
 
     /** @type {import("./marks.js").Payee[]} */
     let final = [];
     let shown = "";
-    const keep = () => history.replaceState(run, "", urlWith(fragmentOf(run)));   // a reload shows this payment, not the request
+
+    // A reload shows this payment, and not its request. But it must not lose a request that waits for this payment.
+    const keep = () => next || history.replaceState(run, "", urlWith(fragmentOf(run)));
     const onSending = () => {
       run.isSent = true;
       if (!cancels) remember(run);
@@ -460,28 +494,34 @@ export class Checkout {
       run.isSent ||= ["pending", "in_block", "underpaid"].includes(progress);
       if (signal.aborted || shown === `${progress} ${paid.length}`) return;
       [shown, final] = [`${progress} ${paid.length}`, [...paid]];
-      const { tone, headline, words, mayCancel } = describeProgress(progress, { signs: signer !== undefined, cancels, closes });
+      const { tone, headline, words, mayCancel } =
+        describeProgress(progress, { signs: signer !== undefined, cancels, isCancelling, closes });
       const raise = () => this.#ask(run, undefined, { paidParts }).catch(failure => this.#showEnd(run, undefined, failure.message, paid));
       this.#render(verdict(tone, headline, figure(), sentence(words)), ticket(progressOf(run, paid)),
-        mayCancel && progress === "underpaid" && action("raise", "Pay the present fee", raise, "primary"),
-        mayCancel && action("cancel-order", `Cancel the ${paid.length > 0 ? "rest" : "payment"}`, () => this.#cancelOrder(run, signer)),
-        make("a", { id: "leave", className: "button quiet", href: exitUrl() }, "Leave this page"),
+        mayCancel && !isCancelling && progress === "underpaid" && action("raise", "Pay the present fee", raise, "primary"),
+        mayCancel && action("cancel-order", `Cancel the ${paid.length > 0 ? "rest" : "payment"}`, () => this.#cancelOrder(run, signer),
+          isCancelling ? "primary" : "quiet"),
+        make("a", { id: "leave", className: "button quiet", href: exitUrl() }, "Leave this page"), idNote(run),
         progress === "delayed" && make("details", { id: "refusal" }, make("summary", null, "Details for the network's operator"),
           make("p", { className: "note whole" }, reason)));
     };
     if (signer && !("hex" in run)) keep();
+    if (cancels) rememberCancelling(run);
     report("sending");
     try {
       const { outcome, claim, paid: payees = [], isSignedHere } = await decide(run, { signer, cancels, signal, onSending, report });
       final = payees;
       if (signal.aborted) return;
-      const isBefore = isEarlier && !isSignedHere && !cancels;
-      if (order.isTable && !("hex" in run)) this.#insist(() => this.#showTable(tableOf(run), undefined, isBefore ? undefined : "You paid"));
+      const isBefore = isEarlier && !isSignedHere && !isCancelling;
+      const occasion = { begunId: id, paidHeadline: isBefore ? undefined : "You paid" };
+      if (order.isTable && !("hex" in run)) this.#insist(() => this.#showTable(tableOf(run), occasion));
       else if (outcome === "paid") this.#insist(async () => {
         const paid = await describe(run, claim);
-        if (!signal.aborted) await this.#showStanding(paid, { own: paid, isNew: !isBefore, isTooLate: cancels });
+        if (!signal.aborted) await this.#showStanding(paid, { own: paid, isNew: !isBefore, isTooLate: isCancelling, next });
       });
-      else if (outcome === "open") this.#insist(() => this.open(order, undefined, { begunId: id }));
+      else if (outcome === "open") this.#insist(() => this.open(order, undefined, id));
+      else if (next) this.#insist(() => this.open(next.order, make("div", { className: "steps" }, next.notes,
+        remark("settled", ...nameUndecided(run), " was not made, and can never be made."))));
       else if (outcome === "cancelled") this.#showEnd(run, "Cancelled", "Nothing was paid, and this payment can never be made.");
       else this.#showEnd(run, "Not paid", isRefund(order) ? "Another refund of this payment came first." : "Its id has another order.");
     } catch (failure) {
@@ -533,22 +573,23 @@ export class Checkout {
     const retry = () => headline ? this.open(order.table ?? order).catch(again => why.textContent = again.message) : this.resume(wanted);
     this.close();
     this.#render(verdict(headline ? "undone" : "unsure", headline ?? "Not decided yet", amount > 0 && largeAmount(amount), why),
-      ticket(progressOf(wanted, paid)), isCancelled && this.#cancelButton("Done", true),
+      ticket(progressOf(wanted, paid)), isCancelled && this.#cancelButton("Done", "primary"),
       action("retry", isCancelled ? "Pay after all" : "Try again", retry, isCancelled ? "quiet" : "primary"),
       !headline && !closes && action("cancel-order", "Cancel the payment", () => this.#cancelOrder(wanted)),
-      !isCancelled && this.#cancelButton("Leave this page"));
+      !isCancelled && this.#cancelButton("Leave this page"), idNote(wanted));
   }
 
   /**
-   * Takes the place of a button that could pay the rows of a table again.
+   * Takes the place of a button that could repeat a payment which the payer has not seen yet.
    * @param {Order} order
    * @param {Child} notes
    */
   #showOutdated(order, notes) {
     const problem = fault(), check = () => this.open(order.table ?? order, notes).catch(failure => problem.textContent = failure.message);
+    const [what, whom] = order.isTable ? ["table", "addresses"] : ["payment", "payee"];
     this.close();
-    this.#render(verdict("unsure", "Check the table again", sentence("Your payments to its addresses have changed meanwhile.")),
-      action("again", "Check the table", check, "primary"), problem, this.#cancelButton());
+    this.#render(verdict("unsure", `Check the ${what} again`, sentence(`Your payments to its ${whom} have changed meanwhile.`)),
+      action("again", `Check the ${what}`, check, "primary"), problem, this.#cancelButton());
   }
 
   /**
@@ -558,12 +599,15 @@ export class Checkout {
    * @param {Child} [facts.notes]
    * @param {Paid} [facts.own] The payment that has the order's id.
    * @param {Earlier[]} [facts.known] The payments with any id. Without them, the screen is only about the order's own payment.
+   * @param {Earlier[]} [facts.seen] The payments that the screen leaves out, because the payer has seen them before.
+   * @param {Next} [facts.next]
    * @param {boolean} [facts.isNew]
    * @param {boolean} [facts.isTooLate]
    */
-  async #showStanding({ payer, order }, { notes, own, known, ...occasion }) {
-    const problem = fault(), signal = this.close(), first = known?.filter(one => !isCounted(order, one)) ?? (own ? [own] : []);
-    const payAgain = () => this.open(order, notes, { isAgain: true }).catch(failure => problem.textContent = failure.message);
+  async #showStanding({ payer, order }, { notes, own, known, seen = [], next, ...occasion }) {
+    const problem = fault(), signal = this.close(), first = known ?? (own ? [own] : []), without = counting(order, seen);
+    const review = (/** @type {Next} */ one) =>
+      () => this.open(one.order, one.notes).catch(failure => problem.textContent = failure.message);
     let shown = "";
     const draw = (/** @type {Earlier[]} */ payments, /** @type {bigint} */ refunded, /** @type {string | undefined} */ limit) => {
       const { tone, headline, amount, words, again } = describeStanding(order, payments, refunded, occasion);
@@ -576,13 +620,14 @@ export class Checkout {
       replace(this.element, [verdict(tone, headline, amount > 0 && largeAmount(amount), sentence(words)),
         ticket([...whom(order.payees), ["Fee", Boolean(paid?.fee) && price(paid?.fee)], ["Time", only && timeOf(only)], ...links]),
         make("a", { id: "done", className: "button primary", href: exitUrl() }, "Done"),
-        paid && receiptButton(paid.txid, order.payees.length), again && action("again", again, payAgain), problem,
+        paid?.txid && receiptButton(paid.txid, order.payees.length), again && action("again", again, review({ order, notes })),
+        next && action("next", "Back to the new payment", review(next)), problem,
         limit && make("p", { id: "reach", className: "note" }, "This page could not search all your payments."),
-        paid && !("hex" in paid) && make("p", { id: "order-id", className: "note whole" }, `Order id: ${paid.id}`)]);
+        paid && !("hex" in paid) && idNote(paid)]);
     };
     const refresh = async () => {
       const { rows, limit } = known ? await search(payer) : { rows: [] };
-      const payments = known ? withFinal(findEarlier(rows, order)[0], first).filter(one => !isCounted(order, one)) : first;
+      const payments = known ? withFinal(findEarlier(rows, order), first).filter(one => !isCounted(without, one)) : first;
       draw(payments, await sumRefunds(payer, order, payments), limit);
     };
 

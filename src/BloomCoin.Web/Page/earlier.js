@@ -1,7 +1,7 @@
 // Says what a key has already paid or sent to the payees of an order. An id cannot say that: it changes with every amount and every row.
 import { readPages } from "./history.js";
 import { sumOf } from "./outputs.js";
-import { number, price } from "./values.js";
+import { price } from "./values.js";
 
 /**
  * @typedef {import("./marks.js").Order} Order
@@ -9,7 +9,9 @@ import { number, price } from "./values.js";
  * @typedef {import("./tally.js").Row} Row
  *
  * @typedef {object} Earlier
- * @property {string} txid
+ * @property {string} [txid] Missing for a payment that this browser has sent, and that the node lacks.
+ * @property {string} [orderId] Only if this browser has sent it, and has not seen its end.
+ * @property {string} address
  * @property {number | bigint} amount
  * @property {boolean} isFinal
  * @property {string} [time]
@@ -29,45 +31,46 @@ let finals = new Map();
 /** Whether a search has ended before it reached the key's first transaction, or those that were read before. */
 let hasGap = false;
 
-/** @param {Payee} payee Without a reference, only an equal amount shows that the same thing may be meant. */
+/** @param {Payee | Earlier} payee Without a reference, only an equal amount shows that the same thing may be meant. */
 export const purposeOf = ({ address, amount, reference }) => reference ? `${address} for ${reference}` : `${address} ${amount}`;
 
 /**
  * Searches what the key has sent, pending transactions included. With a limit, it says why it may have missed some.
  * @param {string} payer
- * @returns {Promise<{ rows: Row[], limit?: string }>}
+ * @returns {Promise<{ rows: Row[], now: number, limit?: string }>}
  */
 export async function search(payer) {
   let count = 0;
   const known = finals, isKnown = (/** @type {Row} */ row) => known.has(row.txid);
-  const { rows: fresh, hasOlder, lacksNewest } = await readPages(`addresses/${payer}/history?sent=true&limit=${PageSize}`,
+  const { rows: fresh, hasOlder, lacksNewest, now } = await readPages(`addresses/${payer}/history?sent=true&limit=${PageSize}`,
     row => isKnown(row) || (row.sent > 0 && ++count >= MaxSearched), MaxPages);
   hasGap ||= hasOlder && !fresh.some(isKnown);
   const rows = [...new Map([...fresh.map(row => /** @type {const} */ ([row.txid, row])), ...finals]).values()];
   finals = new Map(rows.filter(row => row.final).map(row => [row.txid, row]));
   const limit = hasGap ? "Your history is too long for this page to search, so you may have paid this before."
     : lacksNewest ? "This node cannot list all your latest payments now, so you may have paid this before." : undefined;
-  return { rows, limit };
+  return { rows, now, limit };
 }
 
 /**
- * Returns for each payee the payments with its address and its purpose, newest first. A row of a table may have been corrected in any
- * cell, so it also gets the payments of the last transaction to its address.
+ * Returns for each payee the payments to its address, newest first.
  * @param {Row[]} rows Newest first.
- * @param {Pick<Order, "payees" | "isTable">} order
- * @param {(string | undefined)[]} own The txids of the order itself.
+ * @param {Payee[]} payees
+ * @param {(string | undefined)[]} own The txids that are left out.
  * @returns {Earlier[][]}
  */
-export function findEarlier(rows, { payees, isTable }, own = []) {
-  /** @type {Map<string, (Earlier & Payee)[]>} */
+export function findPayments(rows, payees, own = []) {
+  /** @type {Map<string, Earlier[]>} */
   const paid = new Map(payees.map(({ address }) => [address, []]));
   for (const { txid, time, final = false, payments = [] } of rows.filter(row => row.sent > 0 && !own.includes(row.txid))) {
     for (const { to: address, ...payment } of payments) paid.get(address)?.push({ ...payment, address, txid, time, isFinal: final });
   }
 
-  return payees.map(payee => (paid.get(payee.address) ?? [])
-    .filter((one, _, [last]) => (isTable && one.txid === last.txid) || purposeOf(one) === purposeOf(payee)));
+  return payees.map(payee => paid.get(payee.address) ?? []);
 }
+
+/** @type {(rows: Row[], order: Order) => Earlier[]} Returns the payments with the address and the purpose of an order's first payee. */
+export const findEarlier = (rows, { payees: [payee] }) => findPayments(rows, [payee])[0].filter(one => purposeOf(one) === purposeOf(payee));
 
 /** @type {(some: Earlier[], others: Earlier[]) => Earlier[]} */
 export const except = (some, others) => {
@@ -94,30 +97,4 @@ export function describeEarlier(earlier) {
     paid.length > 0 && `paid ${price(sumOf(paid))}${paid.length > 1 ? ` in ${paid.length} payments, the last` : ""} on ${timeOf(paid[0])}`,
     sent.length > 0 && `sent ${price(sumOf(sent))}, which is not final yet`,
   ].filter(Boolean).join(", and ") || undefined;
-}
-
-/**
- * Returns what a row of a table says of the earlier payments to its address; undefined without any.
- * @param {Payee} payee
- * @param {Earlier[]} earlier
- */
-export function describeRow({ reference }, earlier) {
-  if (earlier.length === 0) return undefined;
-  const isOther = earlier.every(one => (one.reference ?? "") !== (reference ?? ""));
-  return `${isOther ? "With another reference, you" : "You"} ${describeEarlier(earlier)}`;
-}
-
-/**
- * Returns the notice above the button that pays; undefined without earlier payments.
- * @param {Pick<Order, "payees" | "isTable">} order
- * @param {Earlier[][]} earlier
- */
-export function noticeOfEarlier({ payees, isTable }, earlier) {
-  const count = earlier.filter(some => some.length > 0).length;
-  if (count === 0) return undefined;
-  const whom = `To this payee${payees[0].reference ? ", with this reference," : ""}`;
-  if (!isTable) return `${whom} you ${describeEarlier(earlier[0])}. This is another payment.`;
-  const rows = payees.length === 1 ? "this address" : `the addresses in ${number(count)} of these ${number(payees.length)} rows`;
-  return `You have paid or sent money to ${rows} before, as the list shows. This pays every row in full. `
-    + "To continue or correct an earlier table, enter this one under that table's name.";
 }

@@ -7,7 +7,8 @@ import { getCurrent } from "./api.js";
  * Returns the rows of some pages, newest first, at least up to the first one that is old enough.
  * @param {string} path That of the first page.
  * @param {(row: Row) => boolean} isOldEnough
- * @returns {Promise<{ rows: Row[], hasOlder: boolean, lacksNewest: boolean }>} With whether the node may lack the newest transactions.
+ * @returns {Promise<{ rows: Row[], hasOlder: boolean, lacksNewest: boolean, now: number }>} With whether the node may lack the newest
+ * transactions, and with the node's time, because the clock of a phone can be wrong.
  */
 export async function readPages(path, isOldEnough, maxPages = Infinity) {
   /** @type {Map<string, Row>} */
@@ -18,7 +19,7 @@ export async function readPages(path, isOldEnough, maxPages = Infinity) {
     lacksNewest ||= Boolean(page.isBehind || page.incomplete);
     next = page.next;
     if (page.transactions.some(isOldEnough) || !next || count === maxPages)
-      return { rows: [...rows.values()], hasOlder: Boolean(next), lacksNewest };
+      return { rows: [...rows.values()], hasOlder: Boolean(next), lacksNewest, now: page.answeredAt || Date.now() };
   }
 }
 

@@ -3,7 +3,8 @@ import { toHex } from "./bytes.js";
 
 /**
  * @typedef {{ address: string, amount: number }} Output
- * @typedef {Output & { reference?: string, note?: string }} Payee The note has the other cells of a table's row, such as a name.
+ * @typedef {Output & { reference?: string, note?: string, isUnchecked?: boolean }} Payee The note has the other cells of a table's row,
+ * such as a name. An address is unchecked if the payer has given it without its check letters.
  *
  * @typedef {object} Order Whom to pay.
  * @property {Payee[]} payees

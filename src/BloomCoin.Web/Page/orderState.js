@@ -1,5 +1,6 @@
 // Decides what the pages say of an order and its table. Other names may have paid the same rows, so it never says what is due. Knows
 // nothing of the page or the node.
+import { timeOf } from "./earlier.js";
 import { sumOf } from "./outputs.js";
 import { describeSigners } from "./signers.js";
 import { counted, price } from "./values.js";
@@ -7,7 +8,7 @@ import { counted, price } from "./values.js";
 /**
  * @typedef {import("./marks.js").Payee} Payee
  * @typedef {import("./wholeOrder.js").Whole} Whole
- * @typedef {Payee & { state?: string, isWarning?: boolean }} Row
+ * @typedef {Payee & { state?: string, isWarning?: boolean, more?: import("./screen.js").Child }} Row
  * @typedef {{ address: string, note?: string, asked: bigint, paid: bigint, isFinal: boolean }} Account
  *
  * @typedef {object} OrderState
@@ -80,6 +81,23 @@ export function describeOrder(whole, payees, paidHeadline) {
     ? describeAlone(whole, paidHeadline, payees.length > 0) : describeTable(whole, payees, paidHeadline);
 }
 
+/**
+ * Returns what a payer reads first who has entered a table under a name that is used; undefined if that name has paid nobody.
+ * @param {Whole} whole
+ * @returns {{ fact: string, ways: string[] } | undefined}
+ */
+export function describeUsedName({ payments, claims, isClosed }) {
+  if (payments.length === 0) return undefined;
+  const paid = payments.filter(one => one.isFinal), last = claims.find(claim => claim.txid === paid.at(-1)?.txid)?.block;
+  const fact = last ? `paid ${price(sumOf(paid))} on ${timeOf(last)}` : `sent ${price(sumOf(payments))}, which is not final yet`;
+  return {
+    fact: `This name ${fact}. Nothing was sent just now.`,
+    ways: ["A new period, such as the next month, needs a new name.",
+      `A correction pays only the differences. ${isClosed ? "This name is closed, so pay them under another name."
+        : "This page shows them when you enter the corrected table under this name."}`],
+  };
+}
+
 /** @typedef {[import("./screen.js").Tone, string, string]} Verdict */
 
 /** @type {(whole: Whole) => Verdict | undefined} Returns what an order says whatever its table asks; undefined if that matters. */
@@ -89,7 +107,7 @@ function judgeAny({ stage, payments, signers, due }) {
   if (stage === "pending") return ["pending", "Not final yet", "The node holds a transaction of this order, which is not final yet."];
   if (stage === "open" || payments.length > 0 || due) return undefined;
   return signers ? ["sent", "Change of signers", `It is final, and has given the address ${describeSigners(signers)}. It pays nobody.`]
-    : ["undone", "Cancelled", "Nothing was paid under this id, and it pays nothing any more."];
+    : ["undone", "Cancelled", "Nothing was paid under this id, and it pays nothing any more. To pay a table, give it a new name."];
 }
 
 /**
@@ -144,7 +162,7 @@ function describeTable(whole, payees, paidHeadline) {
 
     if (more.length > 0) return ["over", partly, "Under this name, some addresses have got more than this table asks, and none less."];
     if (isChanged) return ["sent", paidHeadline, "Each address has got what this table asks, but with other references or in other rows."];
-    return ["sent", paidHeadline, "It is final. To pay the same table again, give it another name."];
+    return ["sent", paidHeadline, "It is final."];
   }
 
   const [tone, headline, words] = judgeAny(whole) ?? judge();

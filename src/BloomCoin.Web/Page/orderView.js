@@ -16,26 +16,31 @@ import { number, price, transactionLink } from "./values.js";
 /** The number of payees, and of transactions, that are listed. */
 const MaxListed = 1000;
 
+/** The most lines of a list that stands above the buttons of a screen. A longer one would push them off a phone. */
+export const MaxAboveButtons = 3;
+
 /** @param {Row[]} rows */
-export const listPayees = rows => make("ol", { className: "payees", tabIndex: 0, "aria-label": "Payees" },
-  rows.slice(0, MaxListed).map(({ address, amount, reference, note, state, isWarning }) => make("li", null,
-    note && make("bdi", { className: "name" }, note), party(address), make("span", { className: "amount" }, price(amount)),
-    quoted(reference), state && make("span", { className: isWarning ? "row-state warning" : "row-state" }, state))),
+export const listPayees = rows => make("ol", { className: "payees", "aria-label": "Payees" },
+  rows.slice(0, MaxListed).map(({ address, amount, reference, note, isUnchecked, state, isWarning, more }) => make("li", null,
+    note && make("bdi", { className: "name" }, note), party(address, isUnchecked), make("span", { className: "amount" }, price(amount)),
+    quoted(reference), state && make("span", { className: isWarning ? "row-state warning" : "row-state" }, state), more)),
   rows.length > MaxListed && make("li", null, `and ${number(rows.length - MaxListed)} more`));
 
 /**
  * @param {Whole} whole
+ * @param {import("./screen.js").Child[]} actions
  * @param {import("./orderState.js").OrderState} state
  */
-export function showWhole(whole, { tone, headline, words, totals, rows } = describeOrder(whole, [], "Paid")) {
+export function showWhole(whole, actions, { tone, headline, words, totals, rows } = describeOrder(whole, [], "Paid")) {
   const { id, claims, payments } = whole, paid = payments.filter(one => one.isFinal);
   const links = claims.slice(0, MaxListed).map(({ txid, digest, block }) => make("div", null,
     make("span", { className: "note" }, `${digest === Cancelled ? "cancellation " : ""}${isFinal(block) ? "" : "not final "}`),
     transactionLink(txid)));
+  const list = rows.length > 0 && listPayees(rows), isLong = rows.length > MaxAboveButtons;
   return [
     verdict(tone, headline, paid.length > 0 && largeAmount(sumOf(paid)), sentence(words)),
-    ticket([["Order id", quoted(id)], ["Begun", timeOf(claims[0]?.block ?? {})], ...totals,
-      [claims.length === 1 ? "Transaction" : "Transactions", make("div", { id: "claims" }, links)]]),
-    rows.length > 0 && listPayees(rows),
+    ticket([["Order id", quoted(id)], ["Begun", timeOf(claims[0]?.block ?? {})], ...totals]),
+    !isLong && list, ...actions,
+    ticket([[claims.length === 1 ? "Transaction" : "Transactions", make("div", { id: "claims" }, links)]]), isLong && list,
   ];
 }

@@ -5,6 +5,8 @@
  * @typedef {import("./screen.js").Tone} Tone
  */
 
+export const NotCancelled = "Your cancellation has not arrived, as far as this page knows, so the payment can still be made.";
+
 /** @type {Record<Progress, [Tone, string, string]>} */
 const Steps = {
   sending: ["pending", "Paying…", "Asking the network."],
@@ -34,12 +36,15 @@ const CancellingWords = {
  * @param {object} task
  * @param {boolean} [task.signs] Otherwise the page only follows what the nodes have, as after a reload.
  * @param {boolean} [task.cancels]
+ * @param {boolean} [task.isCancelling] Whether the payer has asked for a cancellation on an earlier screen.
  * @param {boolean} [task.closes] Whether the cancellation closes the name of a table.
  * @returns {{ tone: Tone, headline: string, words: string, mayCancel: boolean }}
  */
-export function describeProgress(progress, { signs, cancels, closes }) {
+export function describeProgress(progress, { signs, cancels, isCancelling, closes }) {
   const [tone, headline, words] = Steps[progress];
   if (closes) return { tone, headline: "Closing…", words: "The name is closed when that is final.", mayCancel: false };
   if (cancels) return { tone, headline: "Cancelling…", words: CancellingWords[progress] ?? words, mayCancel: false };
+  if (isCancelling && progress !== "cancelling" && progress !== "sending")
+    return { tone: "unsure", headline: "Not cancelled yet", words: NotCancelled, mayCancel: true };
   return { tone, headline: signs || progress !== "sending" ? headline : "Checking…", words, mayCancel: progress !== "cancelling" };
 }

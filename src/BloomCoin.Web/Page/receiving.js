@@ -48,7 +48,7 @@ async function give(address, button, result) {
 // to the till's request, if there is one.
 export function refundButton(label, payment, amount, tillRequest) {
   const { payer, output, refunded = 0 } = payment;
-  const link = `bloom:${payer}?reference=${encodeURIComponent(refundReference(output))}&amount=${coins(amount)}`;
+  const link = `bloom:${format(payer)}?reference=${encodeURIComponent(refundReference(output))}&amount=${coins(amount)}`;
   const query = new URLSearchParams({ refunded, ...tillRequest && { till: tillRequest } });
   return make("a", { className: "button refund", href: `wallet?${query}#${link}` }, label);
 }

@@ -1,4 +1,5 @@
 // The requests of the till. They are kept in the browser, so that a reload or a restart does not lose them.
+import { format } from "./addressText.js";
 import { get } from "./api.js";
 import { readHistory } from "./history.js";
 import { isFinalProved, learn, lookUp } from "./knowledge.js";
@@ -46,7 +47,7 @@ export async function listRequests() {
 export async function createRequest(address, amount, purpose) {
   const code = Array.from(crypto.getRandomValues(new Uint8Array(CodeLength)), byte => Alphabet[byte % Alphabet.length]).join("");
   const [asked, history] = await Promise.all([
-    get(`payment-request?${new URLSearchParams({ to: address, amount, reference: `${purpose.trim()} #${code}`.trim() })}`),
+    get(`payment-request?${new URLSearchParams({ to: format(address), amount, reference: `${purpose.trim()} #${code}`.trim() })}`),
     get(`addresses/${address}/history?limit=25`),
   ]);
 

@@ -55,9 +55,10 @@ function flower(address) {
 /**
  * Names an address by its flower and its first and last digits. A tap shows all of them.
  * @param {string} address
+ * @param {boolean} [isUnchecked] Check letters would make a mistyped address look right.
  */
-export function party(address) {
-  const whole = format(address), digits = make("span", { className: "hash" }, short(whole));
+export function party(address, isUnchecked) {
+  const whole = isUnchecked ? address : format(address), digits = make("span", { className: "hash" }, short(whole));
   const toggle = () => digits.textContent = digits.textContent === whole ? short(whole) : whole;
   return make("button", { type: "button", className: "party", title: whole, onclick: toggle }, flower(address), digits);
 }

@@ -51,9 +51,9 @@ const visible = text => text.replace(/\p{Cf}/gu, "");
 
 function follow(payer, first, isOwn) {
   const isOpen = ({ stage }) => stage === "open" || stage === "pending";
-  const draw = whole => replace(element("page"), [make("section", { className: "terminal", id: "order" }, ...showWhole(whole),
+  const draw = whole => replace(element("page"), [make("section", { className: "terminal", id: "order" }, ...showWhole(whole, [
     make("p", { className: "note" }, "An order of ", addressLink(payer)),
-    isOwn && isOpen(whole) && make("a", { className: "button", href: `wallet#${fragmentOf(whole)}` }, "Open it in the wallet"))]);
+    isOwn && isOpen(whole) && make("a", { className: "button", href: `wallet#${fragmentOf(whole)}` }, "Open it in the wallet")]))]);
   document.title = `Order ${first.id} · BloomCoin`;
   draw(first);
   if (!isOpen(first)) return;

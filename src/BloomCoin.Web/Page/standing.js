@@ -18,18 +18,21 @@ import { price } from "./values.js";
  * @property {string} [again] The label of the offer to pay the whole order once more.
  */
 
+/** Says how a payment settles a sale for which a till has asked again, with another reference. */
+export const EarlierRequests = 'Give the payee its reference: a till finds it under "Earlier requests".';
+
 /** The digits by which a request for a rest names a payment that is already counted. */
 export const CountedDigits = 8;
 
 /**
  * Returns whether a payment was known when the amount of an order was fixed, so that it does not pay that amount.
- * @type {(order: Order, payment: { txid: string }) => boolean}
+ * @type {(order: Order, payment: { txid?: string }) => boolean}
  */
-export const isCounted = (order, { txid }) => order.counted?.includes(txid.slice(0, CountedDigits)) === true;
+export const isCounted = (order, { txid = "" }) => order.counted?.includes(txid.slice(0, CountedDigits)) === true;
 
 /** @type {(order: Order, payments: Earlier[]) => Order} Returns the same order, for which some payments are counted already. */
 export const counting = (order, payments) =>
-  ({ ...order, counted: [...order.counted ?? [], ...payments.map(({ txid }) => txid.slice(0, CountedDigits))] });
+  ({ ...order, counted: [...order.counted ?? [], ...payments.flatMap(({ txid }) => txid?.slice(0, CountedDigits) ?? [])] });
 
 /**
  * Returns the contents of the screen for the payments of an order.
@@ -49,7 +52,8 @@ export function describeStanding(order, payments, refunded, { isNew = false, isT
   /** @type {State} A refund is not called partial, because the payee may have taken fees from it that the payer cannot see. */
   const state = paid === 0n ? "unpaid" : kept >= asked ? "paid" : refunded > 0n ? "refunded" : "less";
   const story = `You ${describeEarlier(payments)}.${refunded > 0n ? ` ${price(refunded)} of it was sent back to you.` : ""}`;
-  const plain = isTooLate ? "It was too late to cancel. The payment is final." : "It is final. The payee sees it on their own screen.";
+  const plain = isTooLate ? `It was too late to cancel. The payment is final.${order.isRequest ? ` ${EarlierRequests}` : ""}`
+    : "It is final. The payee sees it on their own screen.";
 
   /** @type {Record<State, [import("./screen.js").Tone, string, bigint, string]>} */
   const screens = {

@@ -1,7 +1,9 @@
 // /till: an amount, then a code, then the result. It takes payments for the wallet's key, or with ?address= for any address without its
 // key.
+import { format } from "./addressText.js";
 import { get, getCurrent } from "./api.js";
 import { onChange, watchAddress } from "./changes.js";
+import { askUnchecked, hasLetters } from "./checkLetters.js";
 import { element, make, replace, urlWith } from "./dom.js";
 import { followKey, load, obstacle } from "./keys.js";
 import { keySetup } from "./keySetup.js";
@@ -64,6 +66,12 @@ export async function show() {
 
   if (!address) {
     replace(screen, [make("h1", null, "Till"), reason ? sentence(reason) : keySetup("To take payments, you need a key.")]);
+    return;
+  }
+
+  if (named && !request && !hasLetters(named, address) && parameter("unchecked") !== "true") {
+    replace(screen, [verdict("unsure", "This address is not checked"),
+      askUnchecked(address, () => location.assign(`till?${new URLSearchParams({ address: named, unchecked: "true" })}`))]);
     return;
   }
 
@@ -179,7 +187,7 @@ async function describe(request, canRefund) {
   const rest = amount - final - coming, isOpen = ["waiting", "short", "undone"].includes(outcome);
 
   // What is missing has the same reference, so that the parts add up.
-  const query = new URLSearchParams({ to: address, amount: coins(Math.max(0, rest)), reference });
+  const query = new URLSearchParams({ to: format(address), amount: coins(Math.max(0, rest)), reference });
   const link = outcome === "short" ? (await get(`payment-request?${query}`)).link : request.link;
   const counted = payments.filter(one => one.state !== "undone").map(one => one.output).slice(-MaxCounted);
   const isContested = payments.some(payment => payment.state === "contested");

@@ -3,6 +3,7 @@
 import { holdingsOf } from "./address.js";
 import { get } from "./api.js";
 import { watchAddress } from "./changes.js";
+import { askUnchecked, hasLetters } from "./checkLetters.js";
 import { Checkout } from "./checkout.js";
 import { element, make, replace } from "./dom.js";
 import { title } from "./facts.js";
@@ -15,7 +16,7 @@ import { receiving } from "./receiving.js";
 import { findBegun, finishRekey, forgetRekey, rekeyed, rekeying } from "./rekey.js";
 import { sentence, verdict } from "./screen.js";
 import { listKeys } from "./signers.js";
-import { listRemembered, listUndecided, notice } from "./undecided.js";
+import { findWanted, listUndecided, notice } from "./undecided.js";
 
 const showOnly = (...children) => replace(element("page"), children);
 
@@ -36,18 +37,24 @@ async function showWanted(wanted, key, reason) {
   if (wanted && !id) return showLink(wanted, key, reason);
   if (!key)
     return showOnly(terminal(make("h1", null, "Wallet"), reason ? sentence(reason) : keySetup("To receive and to pay, you need a key.")));
-  const known = id ? [...listRemembered(key.address), history.state, ...await oldJournal.list(key.address, one => one.id === id)] : [];
-  const begun = known.find(one => one?.id === id && one.payer === key.address);
   if (!id) return showKey(key);
+  const begun = findWanted(key.address, id) ?? (await oldJournal.list(key.address, one => one.id === id))[0];
   const checkout = new Checkout(key);
   if (begun) checkout.resume(begun);
   else if (!await checkout.openId(id)) return showKey(key);
   showOnly(checkout.element);
 }
 
-async function showLink(link, key, reason) {
+async function showLink(link, key, reason, isAdmitted = false) {
   try {
     const request = await get(`payment-request?${new URLSearchParams({ to: link })}`);
+    request.isUnchecked = !hasLetters(link, request.address);
+    if (request.isUnchecked && !isAdmitted) {
+      return showOnly(terminal(verdict("unsure", "This address is not checked"),
+        askUnchecked(request.address, () => showLink(link, key, reason, true)),
+        make("a", { className: "button quiet", href: "wallet" }, "Open the wallet")));
+    }
+
     if (!key) return showOnly(Checkout.withoutKey(request, reason));
     const checkout = new Checkout(key);
     await checkout.openRequest(request);
@@ -102,7 +109,7 @@ async function showKey(key) {
   const parts = [
     title("Wallet"), banner, news, ...undecided.map(one => notice(one)),
     make("div", { className: "columns" }, make("div", { className: "stack" }, balance, make("section", null, receiving(key.address, ask))),
-      paying(checkOut)),
+      paying(checkOut, key.address)),
     history, keeping(key, others, removal, rekeying(key, held, showSigners)),
   ];
   showOnly(...parts);

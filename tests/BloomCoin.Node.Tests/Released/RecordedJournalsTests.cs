@@ -81,7 +81,7 @@ public sealed class RecordedJournalsTests(PostgreSqlServer server)
         foreach (var link in wallets["links"]!.AsArray())
         {
             await phone.Visit((string)link!);
-            await phone.Says("You paid before");
+            await phone.Page.Locator("h1:text-is('You paid before'), #earlier:has-text('you paid')").WaitForAsync();
         }
 
         await Recording.AssertAnswers(node, wallets["afterwards"]!.AsObject());

@@ -14,7 +14,7 @@ public sealed class AmbiguousTableTests(ShopNode shop)
         using PrivateKey guest = PrivateKey.Generate(), owner = PrivateKey.Generate();
         await shop.Pay(new Payee(guest.Address, ShopNode.Coin, null));
         await using var phone = await shop.OpenPhone(guest, "/wallet");
-        await phone.EnterTable("wages", $"address\tamount\tnet\n{owner.Address}\t0.3\t0.2");
+        await phone.EnterTable("wages", $"address\tamount\tnet\n{owner.Letters()}\t0.3\t0.2");
         await phone.Shows("#pay-many + .result .fault", "both have amounts");
 
         await phone.Page.Locator("#amount-column").FillAsync("net");

@@ -25,7 +25,7 @@ public sealed class BalancedPagesTests
             $"localStorage['bloomcoin.key'] ??= {JsonSerializer.Serialize(await File.ReadAllTextAsync(network.PayerFile))}");
         network.Sealers.Divide([0, 1]);
 
-        await till.Page.GotoAsync($"{balancer.Address}till?address={shop.Address}");
+        await till.Page.GotoAsync($"{balancer.Address}till?address={shop.Letters()}");
         var request = await till.Charge("1", "");
         await phone.Page.GotoAsync($"{balancer.Address}wallet#{request}");
         await phone.Confirm();
@@ -52,7 +52,7 @@ public sealed class BalancedPagesTests
 
         balancer.IsAtOther = false;
         await phone.Page.GotoAsync($"{balancer.Address}wallet#{request}");
-        await phone.Says("You paid before");
+        await phone.Shows("#earlier", "with this reference, you paid 1 ");
     }
 
     [Fact, NeedsLinux("nginx")]
@@ -65,7 +65,7 @@ public sealed class BalancedPagesTests
         var shop = own.Files.Keys[0].Address;
         await using Browser till = await Browser.Open(390, 720), address = await Browser.Open(390, 720);
         await using var live = await Browser.Open(390, 720);
-        await till.Page.GotoAsync($"{balancer.Address}till?address={shop}");
+        await till.Page.GotoAsync($"{balancer.Address}till?address={own.Files.Keys[0].Letters()}");
         var request = await till.Charge("0.00000777", "");
         await address.Page.GotoAsync($"{balancer.Address}address/{shop}");
         await address.Shows(".balance", "Balance");

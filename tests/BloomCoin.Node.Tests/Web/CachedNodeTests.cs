@@ -45,7 +45,7 @@ public sealed class CachedNodeTests : IDisposable
                 ? (Spoiler.Way)(Interlocked.Increment(ref failures) % (int)Spoiler.Way.Silence)
                 : null);
         await using Browser till = await Browser.Open(390, 720), phone = await Browser.Open(390, 720);
-        await till.Page.GotoAsync($"{proxy.Address}till?address={_owner.Address}");
+        await till.Page.GotoAsync($"{proxy.Address}till?address={_owner.Letters()}");
         await till.Page.Locator("#asked").FillAsync("3.50");
         await till.Page.Locator("#charge").ClickAsync();
         await till.Page.Locator(".code[src*=attempt]").WaitForAsync();

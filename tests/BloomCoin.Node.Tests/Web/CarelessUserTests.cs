@@ -17,10 +17,11 @@ public sealed class CarelessUserTests(ShopNode shop) : IDisposable
     private const int Steps = 40;
     private const ulong Coin = ShopNode.Coin;
 
-    /// <summary>Presses the button if it can be pressed, and returns its text.</summary>
+    /// <summary>Presses the button unless the screen says that its reference is paid, and returns its text.</summary>
     private const string Confirm = """
         () => {
-          const button = document.querySelector("#confirm:enabled");
+          const isPaid = document.querySelector("#earlier")?.textContent.includes("with this reference");
+          const button = isPaid ? null : document.querySelector("#confirm:enabled");
           button?.click();
           return button?.textContent ?? "";
         }

@@ -106,10 +106,9 @@ public sealed class CheckoutTests(ShopNode shop) : IDisposable
         await Assertions.Expect(tab.Locator(".terminal h1")).ToHaveTextAsync("You paid before");
         await page.UnrouteAllAsync();
         await page.GotoAsync(Browser.At(shop.Node, url).AbsoluteUri);
-        await phone.Says("You paid before");
+        await phone.HasChoice("Pay 2 SHOP as well", "Already paid");
         Assert.Equal(2, await shop.BalanceOf(_owner.Address));
 
-        await page.Locator("#again").ClickAsync();
         await phone.Shows("#earlier", "with this reference, you paid 2 SHOP on");
         await phone.Confirm();
         await phone.Shows("#order-id", "#2");
@@ -124,7 +123,7 @@ public sealed class CheckoutTests(ShopNode shop) : IDisposable
         await using var phone = await shop.OpenPhone(_guest, $"/wallet#{first}");
         var page = phone.Page;
         await phone.Shows("#confirm", "Pay 9 SHOP");
-        await page.EvaluateAsync($"location.hash = 'bloom:{_owner.Address}'");
+        await page.EvaluateAsync($"location.hash = 'bloom:{_owner.Letters()}'");
         await page.Locator("#amount").FillAsync("1,500");
         await page.Keyboard.PressAsync("Enter");
         await phone.Shows(".fault", "1,500 can mean 1500 or 1.500");
@@ -135,19 +134,19 @@ public sealed class CheckoutTests(ShopNode shop) : IDisposable
         var row = (await shop.Api.Get($"addresses/{_owner.Address}/history", ApiJson.Default.HistoryPage)).Transactions.Single();
         Assert.Equal((35 * Coin / 10, null), (row.Received, row.References));
 
-        await page.EvaluateAsync($"location.hash = 'bloom:{_owner.Address}?Reference=INV-1&amount=1'");
+        await page.EvaluateAsync($"location.hash = 'bloom:{_owner.Letters()}?Reference=INV-1&amount=1'");
         await phone.Says("This link cannot be paid");
         await phone.SaveBothSchemes("checkout-refused");
 
         await page.GetByText("Open the wallet").ClickAsync();
         await page.Locator("#to").FillAsync($"{first}");
         await Assertions.Expect(page.Locator("#reference")).ToHaveValueAsync("first");
-        await page.Locator("#to").FillAsync($"bloom:{_owner.Address}");
+        await page.Locator("#to").FillAsync($"bloom:{_owner.Letters()}");
         Assert.Equal(("", ""), (await page.Locator("#amount").InputValueAsync(), await page.Locator("#reference").InputValueAsync()));
 
         // What was typed stays, unless the link has a value for it.
         await page.Locator("#amount").FillAsync("7");
-        await page.Locator("#to").FillAsync($"bloom:{_owner.Address}?reference=second");
+        await page.Locator("#to").FillAsync($"bloom:{_owner.Letters()}?reference=second");
         await Assertions.Expect(page.Locator("#reference")).ToHaveValueAsync("second");
         Assert.Equal("7", await page.Locator("#amount").InputValueAsync());
     }
@@ -206,18 +205,18 @@ public sealed class CheckoutTests(ShopNode shop) : IDisposable
         await using var phone = await shop.OpenPhone(_guest, "/wallet");
         await phone.Page.GetByText("Pay several at once").ClickAsync();
         await phone.Page.Locator("#table-name").FillAsync("wages");
-        await Check($"address\tamount\n{_owner.Address}\t0.1\n{deleted.Address}");
+        await Check($"address\tamount\n{_owner.Letters()}\t0.1\n{deleted.Letters()}");
         await phone.Shows("#pay-many + .result .fault", "line 3");
 
-        await Check($"address\tamount\treference\tdepartment\n{_owner.Address}\t0.1\tJanuary\tbar\n{deleted.Address}\t0.2\t\tkitchen");
+        await Check($"address\tamount\treference\tdepartment\n{_owner.Letters()}\t0.1\tJanuary\tbar\n{deleted.Letters()}\t0.2\t\tkitchen");
         await phone.Shows("#confirm", "Pay 0.30 SHOP");
         await phone.Shows(".payees", "January");
-        await phone.Shows(".notes .warning", "department");
+        await phone.Shows(".notes li:not(.warning):has(bdi)", "department");
         await Assertions.Expect(phone.Page.Locator("#payees")).ToHaveCountAsync(0);   // the table cannot change under its summary
         await phone.SaveBothSchemes("checkout-table");
 
         await phone.Page.Locator("#cancel").ClickAsync();
-        await Check($"address\tamount\n{_owner.Address}\t0.1\n{_owner.Address}\t0.4");
+        await Check($"address\tamount\n{_owner.Letters()}\t0.1\n{_owner.Letters()}\t0.4");
         await phone.Page.Locator("#confirm").DblClickAsync();
         await phone.Says("You paid");
         Assert.Equal((0.5m, 0), (await shop.BalanceOf(_owner.Address), await shop.BalanceOf(deleted.Address)));
@@ -237,14 +236,14 @@ public sealed class CheckoutTests(ShopNode shop) : IDisposable
         string? first = null;
         await phone.Page.RouteAsync(WalletSteps.Submissions, route =>
             (first ??= route.Request.PostData) == route.Request.PostData ? route.ContinueAsync() : route.AbortAsync());
-        var table = string.Concat(Enumerable.Repeat($"{_owner.Address}\t0.01\n", 450));
+        var table = string.Concat(Enumerable.Repeat($"{_owner.Letters()}\t0.01\n", 450));
         await phone.EnterTable("bonus", table);
         await phone.Confirm("No answer yet");
         await phone.Leave();
 
         await laptop.EnterTable("bonus", table);
         await laptop.Says("Partly paid");
-        await laptop.Shows(".ticket", "2 SHOP to 200 payees");
+        await laptop.Shows(".verdict + .ticket", "2 SHOP to 200 payees");
         await laptop.Page.Locator("#rest").ClickAsync();
         await Assertions.Expect(laptop.Page.Locator("#confirm")).ToHaveTextAsync("Pay 2.50 SHOP");
         await laptop.Confirm();

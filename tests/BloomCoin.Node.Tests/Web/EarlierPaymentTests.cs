@@ -35,9 +35,14 @@ public sealed class EarlierPaymentTests(ShopNode shop) : IDisposable
         await phone.AssertAccessible();
 
         await shop.Pay(new Payee(_payee.Address, 6 * Coin, "INV-1"));   // a friend
-        await phone.Page.ReloadAsync();
         await phone.Shows(".verdict", "others may have paid too");
         await phone.HasMainButton("Done");
+        await using (var laptop = await shop.OpenPhone(_payer, Link(10, "INV-1")))
+        {
+            await laptop.Shows("#earlier", "only the payee knows what is due");
+            await laptop.HasChoice("Pay 10 SHOP as well", "Already paid");
+        }
+
         await Expect(phone.Page.Locator("#checkout")).Not.ToContainTextAsync("6 SHOP");
 
         await shop.Api.Pay(_payer, new Payee(_payee.Address, 6 * Coin, "INV-1"));
@@ -52,7 +57,9 @@ public sealed class EarlierPaymentTests(ShopNode shop) : IDisposable
         await phone.Shows(".verdict", "9.99999388 SHOP of it was sent back");   // all, less the fees
         await Expect(phone.Page.Locator("#checkout > button")).ToHaveTextAsync(["Pay this again"]);
         await phone.SaveBothSchemes("checkout-refunded");
-        await phone.Page.Locator("#done").ClickAsync();
+        await phone.Page.Locator("#again").ClickAsync();
+        await phone.Shows("#earlier", "9.99999388 SHOP of it was sent back");
+        await phone.Page.Locator("#cancel").ClickAsync();
         await phone.Shows(".history tbody tr:first-child", "Refund ");
         await Expect(phone.Page.Locator(".history tbody tr:first-child .refund")).ToHaveCountAsync(0);
     }
@@ -64,14 +71,14 @@ public sealed class EarlierPaymentTests(ShopNode shop) : IDisposable
         await shop.Api.AwaitFinal(await shop.Api.Pay(_payer, new Payee(_payee.Address, 12 * Coin, "INV-42")));
         await shop.Api.Flood(shop.TreasuryKey, _payer.Address, 1000);
         await using var phone = await shop.OpenPhone(_payer, Link(12, "INV-42"));
-        await phone.Says("You paid before");
-        await phone.Visit(Link(12, "INV-43"));
-        await phone.HasMainButton("Pay 12 SHOP");
+        await phone.Shows("#earlier", "with this reference, you paid 12 SHOP");
+        await phone.Visit(Link(11, "INV-43"));
+        await phone.HasMainButton("Pay 11 SHOP");
 
         await phone.Page.RouteAsync("**/history?sent=true*", route => WalletSteps.Change(route, page => page["incomplete"] = true));
         await phone.Page.ReloadAsync();
         await phone.Shows("#reach", "you may have paid this before");
-        await phone.HasMainButton("Do not pay");
+        await phone.HasChoice("Pay 11 SHOP as well", "Already paid");
         await phone.SaveBothSchemes("checkout-cut-short");
         await phone.Page.UnrouteAllAsync(new() { Behavior = Microsoft.Playwright.UnrouteBehavior.IgnoreErrors });
     }
@@ -88,8 +95,8 @@ public sealed class EarlierPaymentTests(ShopNode shop) : IDisposable
         await phone.Page.Locator("#to").FillAsync((await till.Page.Locator("#link").GetAttributeAsync("href"))!);
         await Expect(phone.Page.Locator("#amount")).ToHaveValueAsync("5");
         await phone.Page.Keyboard.PressAsync("Enter");
-        await Expect(phone.Page.Locator("#confirm")).ToHaveTextAsync("Pay 5 SHOP more");
-        await phone.HasMainButton("Do not pay");
+        await phone.Shows("#earlier", "This request has counted that");
+        await phone.HasMainButton("Pay 5 SHOP");
         await phone.SaveBothSchemes("checkout-more");
         await phone.Confirm();
         await till.Says("Paid");

@@ -55,10 +55,9 @@ public sealed class OldJournalTests(ShopNode shop) : IDisposable
         await Scan(phone);
         await phone.Says("You paid before");
         await Scan(phone);
-        await phone.Says("You paid before");
+        await phone.HasChoice("Pay 2 SHOP as well", "Already paid");
         Assert.Equal(2, await shop.BalanceOf(_owner.Address));
 
-        await phone.Page.Locator("#again").ClickAsync();
         await phone.Confirm();
         Assert.Equal(4, await shop.BalanceOf(_owner.Address));
     }

@@ -8,5 +8,5 @@ public sealed class PageRulesTests(ITestOutputHelper output)
     public Task The_pages_say_what_is_true_of_requests_tables_and_keys() => PageScripts.Run(output, "pageRules.mjs");
 
     [Fact, Trait("Needs", "Time")]
-    public Task No_main_button_pays_more_than_was_asked() => PageScripts.Run(output, "buttonSearch.mjs");
+    public Task A_person_who_follows_the_screens_pays_each_purchase_exactly_once() => PageScripts.Run(output, "buttonSearch.mjs");
 }

@@ -31,7 +31,7 @@ public sealed class PendingOrderTests : IAsyncLifetime
         await using Browser phone = await Pay(), laptop = await Open();
         await laptop.Order(_payee.Address, "20");
         await laptop.Shows("#earlier", "you sent 20 SHOP, which is not final yet");
-        await Expect(laptop.Page.Locator("#confirm")).ToHaveTextAsync("Pay 20 SHOP more");
+        await laptop.HasChoice("Pay 20 SHOP as well", "Already paid");
         await phone.Visit("/wallet");
         await phone.Order(_payee.Address, "20");
         await phone.Shows(".verdict", "It waits for a block");
@@ -54,7 +54,7 @@ public sealed class PendingOrderTests : IAsyncLifetime
     public async Task A_cancellation_replaces_a_payment_that_spends_the_only_coin_and_a_reload_and_the_till_know_it()
     {
         await using Browser till = await Browser.Open(390, 720), phone = await Open();
-        await till.Page.GotoAsync(Browser.At(_node, $"/till?address={_payee.Address}").AbsoluteUri);
+        await till.Page.GotoAsync(Browser.At(_node, $"/till?address={_payee.Letters()}").AbsoluteUri);
         await phone.Page.Locator("#to").WaitForAsync();
         await phone.Visit($"/wallet#{await till.Charge("20", "")}");
         await phone.Page.Locator("#confirm").ClickAsync();

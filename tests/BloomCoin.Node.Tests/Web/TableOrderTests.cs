@@ -27,7 +27,7 @@ public sealed class TableOrderTests(ShopNode shop) : IDisposable
     public async Task A_table_needs_a_name_and_is_only_continued_under_the_id_of_its_contents()
     {
         await using var phone = await Open();
-        var (wage, table) = (new Payee(_payee.Address, Coin, "Jan"), $"{_payee.Address}\t1\tJan");
+        var (wage, table) = (new Payee(_payee.Address, Coin, "Jan"), $"{_payee.Letters()}\t1\tJan");
         foreach (var (name, refusal) in ((string, string)[])[(" ", "Give this payment a name"), ("bloom: x", "must not begin with")])
         {
             await phone.EnterTable(name, table);
@@ -47,7 +47,7 @@ public sealed class TableOrderTests(ShopNode shop) : IDisposable
         await using var phone = await Open();
         using PrivateKey ben = PrivateKey.Generate(), cem = PrivateKey.Generate();
         string[] rows =
-            [$"Anna\t{_payee.Address}\t1\tSalary Jan", $"Ben\t{ben.Address}\t2\tSalary Jan", $"Cem\t{cem.Address}\t3\tSalary Jan"];
+            [$"Anna\t{_payee.Letters()}\t1\tSalary Jan", $"Ben\t{ben.Letters()}\t2\tSalary Jan", $"Cem\t{cem.Letters()}\t3\tSalary Jan"];
         await phone.EnterTable("January", Table(rows[..2]));
         await Expect(phone.Page.Locator(".payees .name")).ToHaveTextAsync(["Anna", "Ben"]);
         await phone.Shows(".ticket", "January");
@@ -55,13 +55,13 @@ public sealed class TableOrderTests(ShopNode shop) : IDisposable
 
         await phone.EnterTable("January, corrected", Table(rows));
         await phone.Shows("#earlier", "2 of these 3 rows");
-        await Expect(phone.Page.Locator(".row-state")).ToContainTextAsync(["You paid 1 SHOP", "You paid 2 SHOP"]);
-        await Expect(phone.Page.Locator("#confirm")).ToHaveTextAsync("Pay 6 SHOP more");
+        await Expect(phone.Page.Locator(".entry .amount")).ToHaveTextAsync(["1 SHOP", "2 SHOP"]);
+        await phone.HasChoice("Pay 6 SHOP as well", "Already paid");
         await phone.SaveBothSchemes("table-earlier");
         await shop.Api.Pay(_payer, new Payee(_payee.Address, 4 * Coin));
         await phone.Says("Check the table again");
         await phone.Page.Locator("#again").ClickAsync();
-        await phone.Shows("#confirm", "Pay 6 SHOP more");
+        await phone.Shows("#confirm", "Pay 6 SHOP as well");
 
         await phone.EnterTable("January", Table(rows));
         await phone.Page.Locator("#rest").ClickAsync();
@@ -85,12 +85,12 @@ public sealed class TableOrderTests(ShopNode shop) : IDisposable
     {
         await using var phone = await Open();
         using PrivateKey ben = PrivateKey.Generate(), cem = PrivateKey.Generate(), dan = PrivateKey.Generate();
-        var corrected = $"{_payee.Address}\t1\n{ben.Address}\t2.2\n{dan.Address}\t0.4";
-        var differences = $"{ben.Address}\t0.2\n{dan.Address}\t0.4";
-        await phone.EnterTable("Salaries Jan", $"{_payee.Address}\t1\n{ben.Address}\t2\n{cem.Address}\t3");
+        var corrected = $"{_payee.Letters()}\t1\n{ben.Letters()}\t2.2\n{dan.Letters()}\t0.4";
+        var differences = $"{ben.Letters()}\t0.2\n{dan.Letters()}\t0.4";
+        await phone.EnterTable("Salaries Jan", $"{_payee.Letters()}\t1\n{ben.Letters()}\t2\n{cem.Letters()}\t3");
         await phone.Confirm();
         await phone.EnterTable("Salaries Jan", corrected);
-        await phone.Shows(".ticket", "0.60 SHOP to 2 payees, under this name");
+        await phone.Shows(".verdict + .ticket", "0.60 SHOP to 2 payees, under this name");
         await phone.SaveBothSchemes("table-differences");
         await phone.Page.RouteAsync(WalletSteps.LookUps, route => WalletSteps.Change(route, funds => funds["fee_rate"] = 1));
         await phone.Page.Locator("#close").ClickAsync();
@@ -114,14 +114,14 @@ public sealed class TableOrderTests(ShopNode shop) : IDisposable
         await Expect(phone.Page.Locator("#checkout")).Not.ToContainTextAsync("0.60");
         await phone.SaveBothSchemes("table-closed");
         await phone.EnterTable("Salaries Jan, once more", differences);
-        await phone.HasMainButton("Do not pay");
+        await phone.HasChoice("Pay 0.60 SHOP as well", "Already paid");
     }
 
     [Fact]
     public async Task A_table_that_is_interrupted_sorted_anew_and_cancelled_pays_each_row_once_and_the_search_shows_all()
     {
         await using var phone = await Open();
-        var rows = Enumerable.Range(1, 250).Select(number => $"{_payee.Address}\t0.1\tRow {number}").ToList();
+        var rows = Enumerable.Range(1, 250).Select(number => $"{_payee.Letters()}\t0.1\tRow {number}").ToList();
         string? first = null;
         await phone.Page.RouteAsync(WalletSteps.Submissions, route =>
             (first ??= route.Request.PostData) == route.Request.PostData ? route.ContinueAsync() : route.AbortAsync());
@@ -150,8 +150,9 @@ public sealed class TableOrderTests(ShopNode shop) : IDisposable
         Assert.Equal((250, 250), (references.Count, references.Distinct(StringComparer.Ordinal).Count()));
         await using var stranger = await shop.OpenPhone(null, $"/search?q=0x{_payer.Address}+Café%E2%80%8B");
         await stranger.Says("Paid");
-        await stranger.Shows(".ticket", "25 SHOP to 250 payees");
+        await stranger.Shows(".verdict + .ticket", "25 SHOP to 250 payees");
         await Expect(stranger.Page.Locator("#claims a")).ToHaveCountAsync(4);
+        await stranger.AssertNoListScrolls();
         await stranger.Page.SetViewportSizeAsync(1200, 900);
         await Expect(stranger.Page.Locator(".payees li").Nth(7)).ToBeInViewportAsync();
         await stranger.SaveBothSchemes("search-order");

@@ -23,7 +23,7 @@ public sealed class TillTests(ShopNode shop) : IDisposable
     public async Task Requests_are_told_apart_add_up_their_own_outputs_and_survive_a_reload()
     {
         await using var first = await shop.OpenPhone(_owner, "/till");
-        await using var second = await shop.OpenPhone(null, $"/till?address={_owner.Address}");
+        await using var second = await shop.OpenPhone(null, $"/till?address={_owner.Letters()}");
         var (one, other) = (await first.Charge("100", "Beer"), await second.Charge("100", "Beer"));
 
         // One transaction brings more than both ask for, but most of it for no request.
@@ -78,12 +78,12 @@ public sealed class TillTests(ShopNode shop) : IDisposable
         var rest = (await till.Page.Locator("#link").GetAttributeAsync("href"))!;
 
         await phone.Page.GotoAsync(rest);
-        await phone.Shows("#confirm", "Pay 5 SHOP");
+        await phone.HasMainButton("Pay 5 SHOP");
         await phone.Confirm();
         await till.Says("Paid");
         await phone.Leave();
         await phone.Page.GotoAsync(rest);
-        await phone.Says("You paid before");
+        await phone.HasChoice("Pay 5 SHOP as well", "Already paid");
     }
 
     [Theory, InlineData(4, 6, "Partly refunded"), InlineData(12, 0, "Paid")]
@@ -138,7 +138,7 @@ public sealed class TillTests(ShopNode shop) : IDisposable
             answer.Headers.Add("Bloom-Network", new string('0', 64));
             return null;
         };
-        await till.Page.GotoAsync($"{proxy.Address}till?address={_owner.Address}");
+        await till.Page.GotoAsync($"{proxy.Address}till?address={_owner.Letters()}");
         var request = await till.Charge("1", "");
         await till.Shows("#status", "connected");   // and not "live"
 
@@ -251,7 +251,7 @@ public sealed class TillTests(ShopNode shop) : IDisposable
         await using var till = await shop.OpenPhone(_owner, "/till?address=");
         await till.Shows(".failure", "is empty");
         await till.Page.AddInitScriptAsync("Object.defineProperty(window, 'isSecureContext', { value: false })");
-        await till.Page.GotoAsync(Browser.At(shop.Node, $"/till?address={_owner.Address}").AbsoluteUri);
+        await till.Page.GotoAsync(Browser.At(shop.Node, $"/till?address={_owner.Letters()}").AbsoluteUri);
         await till.Page.Locator("#asked").FillAsync("1");
         await till.Page.Locator("#charge").ClickAsync();
         await till.Shows("#till", "phones can pay only on pages with HTTPS");
@@ -269,7 +269,7 @@ public sealed class TillTests(ShopNode shop) : IDisposable
         await using var node = await HostedNode.Start(settings with { More = [.. settings.More, $"--Bloom:Http:Token={Token}"] });
         await using Browser till = await Browser.Open(390, 720), phone = await Browser.Open(390, 720);
         var bookmark = $"http://till:{Token}@{node.Ports.HttpEndpoint}";
-        await till.Page.GotoAsync($"{bookmark}/till?address={_owner.Address}");
+        await till.Page.GotoAsync($"{bookmark}/till?address={_owner.Letters()}");
         var request = await till.Charge("1", "");
         Assert.DoesNotContain(Token, await till.Page.ContentAsync(), StringComparison.Ordinal);
 

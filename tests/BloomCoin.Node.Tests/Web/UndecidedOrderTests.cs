@@ -38,7 +38,8 @@ public sealed class UndecidedOrderTests(ShopNode shop) : IDisposable
         await phone.Page.UnrouteAllAsync();
         await shop.Pay(new Payee(_guest.Address, 30 * Coin));   // so that the cancellation spends another coin
         await phone.Page.GotoAsync(Browser.At(shop.Node, Request.Replace("INV-42", "INV-43", StringComparison.Ordinal)).AbsoluteUri);
-        await phone.Shows(".undecided", "2 SHOP to the same payee is not final yet");
+        await phone.Shows("#undecided-0", "2 SHOP for \"INV-42\" is not decided");
+        await phone.Page.GetByText("Leave this page").ClickAsync();
         await phone.Page.GetByText("Finish or cancel it").ClickAsync();
         await phone.Shows("#begun", "is not decided");
         await phone.Page.Locator("#cancel-order").ClickAsync();
@@ -71,7 +72,7 @@ public sealed class UndecidedOrderTests(ShopNode shop) : IDisposable
 
         await phone.Page.GetByText("Finish or cancel it").ClickAsync();
         await phone.Shows("#earlier", "you paid 5 SHOP");
-        await phone.HasMainButton("Cancel the payment");
+        await phone.HasChoice("Pay 5 SHOP as well", "Cancel this payment");
         await Assertions.Expect(phone.Page.Locator("#checkout")).Not.ToContainTextAsync("once");
         await phone.SaveBothSchemes("checkout-reminder");
         await phone.Page.Locator("#cancel-order").ClickAsync();
@@ -137,7 +138,7 @@ public sealed class UndecidedOrderTests(ShopNode shop) : IDisposable
         await stranger.Shows("#page h1", "Payment of 2 SHOP");
         await Assertions.Expect(stranger.Page.Locator("[aria-label=to] li")).ToHaveCountAsync(2);   // the mark is no payee
         await laptop.Page.GotoAsync(Browser.At(shop.Node, $"/search?q={id}").AbsoluteUri);
-        await laptop.Shows("#order .ticket", id);
+        await laptop.Shows("#order .verdict + .ticket", id);
         await stranger.Page.GotoAsync(Browser.At(shop.Node, $"/search?q={_owner.Address}+{id}").AbsoluteUri);
         await stranger.Shows(".failure", "knows no payment of that key");
         await stranger.Shows(".failure", "Capital and small letters differ");
@@ -155,17 +156,17 @@ public sealed class UndecidedOrderTests(ShopNode shop) : IDisposable
         await phone.Page.RouteAsync(WalletSteps.Submissions, route => route.AbortAsync());
         await phone.Confirm("No answer yet");
         await phone.Page.ReloadAsync();
-        await phone.Shows(".ticket", id);
+        await phone.Shows("#order-id", id);
         await phone.Leave();
         await phone.Page.UnrouteAllAsync();
         await phone.Page.GotoAsync(link);
-        await phone.Shows(".ticket", id);
+        await phone.Shows("#order-id", id);
         await phone.Confirm();
 
         await phone.Leave();
         await phone.Page.GotoAsync(link);
         await phone.Shows("#earlier", "you paid 2 SHOP");
-        await phone.Shows("#confirm", "Pay 2 SHOP more");
+        await phone.Shows("#confirm", "Pay 2 SHOP as well");
     }
 
     [Fact]

@@ -25,6 +25,21 @@ internal static class WalletSteps
     public static Task HasMainButton(this Browser browser, string label) =>
         Assertions.Expect(browser.Page.Locator(".terminal .primary:visible")).ToHaveTextAsync([label]);
 
+    /// <summary>Waits until the screen has two equal buttons, and no main one.</summary>
+    public static async Task HasChoice(this Browser browser, string pay, string other)
+    {
+        await Assertions.Expect(browser.Page.Locator(".terminal .answer:visible")).ToHaveTextAsync([pay, other]);
+        await Assertions.Expect(browser.Page.Locator(".terminal .primary:visible")).ToHaveCountAsync(0);
+    }
+
+    public static async Task AssertNoListScrolls(this Browser browser) => Assert.Empty(await browser.Page.EvaluateAsync<string[]>("""
+        () => [...document.querySelectorAll(".terminal *")]
+          .filter(one => getComputedStyle(one).overflowY !== "visible" && one.scrollHeight > one.clientHeight).map(one => one.outerHTML)
+        """));
+
+    /// <summary>Returns the address of a key as its owner hands it out, with the check letters.</summary>
+    public static string Letters(this PrivateKey key) => AddressText.Format(key.Address);
+
     /// <summary>Makes a key, and saves it as the page demands. Returns the saved file.</summary>
     public static async Task<IDownload> MakeKey(this Browser browser)
     {
@@ -44,7 +59,7 @@ internal static class WalletSteps
 
     public static async Task Order(this IPage page, Hash256 payee, string amount)
     {
-        await page.Locator("#to").FillAsync(payee.ToString());
+        await page.Locator("#to").FillAsync(AddressText.Format(payee));
         await page.Locator("#amount").FillAsync(amount);
         await page.Keyboard.PressAsync("Enter");
     }

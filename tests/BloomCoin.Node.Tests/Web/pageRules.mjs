@@ -10,6 +10,7 @@ const Coin = 1e8, Time = "2027-01-05T12:00:00Z";
 const hashOf = text => createHash("sha256").update(String(text)).digest("hex");
 const [Me, Shop, Anna, Ben, Cem, Old, Next, Thief] = Array.from({ length: 8 }, (_, at) => hashOf(`key ${at}`));
 const globals = { document: { documentElement: { dataset: { symbol: "SHOP" } } }, setInterval() {} };
+const Now = Date.parse(Time), Hour = 3_600_000;
 
 /** A node that answers from its transactions, and the modules of a page that asks it. */
 class Scene {
@@ -20,11 +21,16 @@ class Scene {
   scanned = Infinity;
   history = {};
 
+  /** The node's time, and the orders that the browser has sent. */
+  now = Now + 24 * Hour;
+  sent = [];
+
   constructor() {
     const get = async path => this.#answer(new URL(path, "http://node/"));
-    const loaded = { "api.js": { Reads: 1, get, getCurrent: async path => [await get(path)] } };
-    const files = ["claims", "earlier", "keyState", "marks", "offer", "orderState", "payment", "progress", "refunds", "standing", "tally",
-      "wholeOrder"];
+    const loaded = { "api.js": { Reads: 1, get, getCurrent: async path => [{ ...await get(path), answeredAt: this.now }] },
+      "undecided.js": { readUndecided: () => this.sent }, "dom.js": {} };
+    const files = ["checkLetters", "addressText", "claims", "earlier", "keyState", "marks", "offer", "orderState", "payment", "progress",
+      "refunds", "review", "standing", "tally", "wholeOrder"];
     this.page = Object.assign({}, ...files.map(file => load(`${file}.js`, globals, loaded)));
   }
 
@@ -77,14 +83,25 @@ class Scene {
   /** Returns what the checkout says of a request. */
   async open(order) {
     const { search, findEarlier, isCounted, sumRefunds, describeStanding } = this.page;
-    const payments = findEarlier((await search(Me)).rows, order)[0].filter(one => !isCounted(order, one));
+    const payments = findEarlier((await search(Me)).rows, order).filter(one => !isCounted(order, one));
     return describeStanding(order, payments, await sumRefunds(Me, order, payments));
   }
 
-  /** Returns the screen and the main button for an order. */
-  async offer(order, facts) {
-    const { rows, limit } = await this.page.search(Me), earlier = this.page.findEarlier(rows, order).flat();
-    return Object.values(this.page.chooseOffer(order, { earlier, isCutShort: limit !== undefined, ...facts })).join(" ");
+  async review(order, since) {
+    const found = await this.page.search(Me);
+    return this.page.readReview({ payer: Me, order }, found, { since: since ?? found.now });
+  }
+
+  /** Returns the sentences above the buttons, without their dates. */
+  async words(order) {
+    return this.page.describeReview(order, await this.review(order)).replace(/ on Jan.*?[AP]M/g, "");
+  }
+
+  /** Returns the main button for an order, or its two equal ones. */
+  async offer(order, begun) {
+    const review = await this.review(order, begun?.begunAt);
+    const { main, other } = this.page.chooseOffer(order, { hasDoubt: this.page.hasDoubt(review), begun, undecided: review.undecided[0] });
+    return main === "pay" ? main : main ? other : `pay or ${other}`;
   }
 
   /** Returns what the wallet says of a table under a name. */
@@ -93,10 +110,9 @@ class Scene {
     return { whole, due: whole.due, ...this.page.describeOrder(whole, payees ?? [], "Paid") };
   }
 
-  /** Returns what the wallet says of each row of a table that has a new name. */
-  async warnings(payees) {
-    const earlier = this.page.findEarlier((await this.page.search(Me)).rows, tableOf(payees));
-    return payees.map((payee, at) => this.page.describeRow(payee, earlier[at])?.replace(/ on .*/, ""));
+  /** Returns the amounts that the checkout lists for each payee. */
+  async lines(order) {
+    return (await this.review(order)).accounts.map(one => this.page.linesOf(one, order.isTable).map(line => Number(line.amount) / Coin));
   }
 }
 
@@ -133,7 +149,9 @@ for (const [payments, headline, coins] of [
 
     const said = await scene.open(request(10));
     assert.deepEqual([said.headline, said.amount], [headline, BigInt(coins * Coin)]);
-    assert.equal(await scene.offer(request(10)), "standing leave");
+    assert.equal(await scene.offer(request(10)), "pay or leave");
+    const isUnsure = payments.some(one => one.length > 1) || coins < 10;
+    assert.equal((await scene.words(request(10))).endsWith("only the payee knows what is due."), isUnsure);
   });
 }
 
@@ -144,20 +162,57 @@ scenario("A part of a request is this key's payment, and no amount is called due
   assert.doesNotMatch(words + again, /6 SHOP|is paid/);
 });
 
-scenario("The till's code for the rest is asked although the first half is paid, but not by the main button", async (scene, page) => {
-  assert.equal(await scene.offer(request(10)), "ask pay");
-  const rest = page.counting(request(5), [{ txid: scene.pay(Me, [invoice(5)]) }]);
-  assert.equal(await scene.offer(rest), "ask leave");
+scenario("The till's code for the rest raises no doubt for the payments that it has counted", async (scene, page) => {
+  scene.now = Now;
+  assert.equal(await scene.offer(request(10)), "pay");
+  const txid = scene.pay(Me, [invoice(5)], { isFinal: false }).split(":")[0], rest = page.counting(request(5), [{ txid }]);
+  scene.sent = [{ wanted: { id: "half", order: request(5) }, payments: [{ ...invoice(5), txid, orderId: "half", isFinal: false }] }];
+  assert.deepEqual([await scene.offer(rest), await scene.lines(rest)], ["pay", [[5]]]);
   scene.pay(Me, [invoice(5)]);
-  assert.equal(await scene.offer(rest), "standing leave");
+  assert.equal(await scene.offer(rest), "pay or leave");
 });
 
-scenario("A payment that was begun is finished by the main button, unless the same is paid or sent besides", async scene => {
-  const order = { payees: [row(Shop, 5)] }, other = { payees: [row(Shop, 6)] };
-  assert.equal(await scene.offer(order, { isBegun: true, undecided: [other] }), "ask pay");
-  assert.equal(await scene.offer(order, { undecided: [order] }), "ask leave");
-  scene.pay(Me, order.payees);
-  assert.equal(await scene.offer(order, { isBegun: true }), "ask cancel");
+scenario("The same amount with another reference raises a doubt for an hour, and is listed afterwards too", async scene => {
+  scene.pay(Me, [row(Shop, 10, "INV-2")]);
+  scene.now = Now + Hour - 1;
+  assert.deepEqual([await scene.offer(request(10)), await scene.offer(request(9))], ["pay or leave", "pay"]);
+  scene.now++;
+  assert.deepEqual([await scene.offer(request(10)), await scene.lines(request(10))], ["pay", [[10]]]);
+});
+
+scenario("The list has the payments that raise a doubt, and then the last three", async scene => {
+  scene.pay(Me, [invoice(7)]);
+  for (const coins of [1, 2, 3, 4]) scene.pay(Me, [row(Shop, coins), row(Anna, 9)]);
+  assert.deepEqual(await scene.lines(request(10)), [[7, 4, 3, 2]]);
+});
+
+scenario("An undecided payment to the payee is settled first, and raises a doubt until the payer has seen its end", async scene => {
+  const wanted = { id: "old", order: { payees: [row(Shop, 6)] } }, payment = { ...row(Shop, 6), orderId: "old", isFinal: false };
+  scene.sent = [{ wanted, payments: [payment] }];
+  assert.equal(await scene.offer(request(10)), "pay or settle");
+  wanted.isCancelling = true;
+  assert.equal(await scene.offer(request(10)), "settle");
+  Object.assign(payment, { isFinal: true, time: Time, txid: scene.pay(Me, [row(Shop, 6)]).split(":")[0] });
+  assert.deepEqual([await scene.offer(request(10)), await scene.lines(request(10))], ["pay or leave", [[6]]]);
+});
+
+scenario("A resumed payment has the doubts of its beginning, and one for each later payment", async scene => {
+  const order = { payees: [row(Shop, 5, "first")] };
+  const offers = (...times) => Promise.all(times.map(begunAt => scene.offer(order, { begunAt })));
+  assert.deepEqual([...await offers(Now), await scene.offer(order, { isCancelling: true })], ["pay", "cancel"]);
+  scene.pay(Me, [row(Shop, 6, "second")]);
+  assert.deepEqual(await offers(Now - 9 * Hour, Now + 1), ["pay or cancel", "pay"]);
+  scene.pay(Me, [row(Shop, 5, "third")]);
+  assert.deepEqual(await offers(Now + 1, Now + Hour), ["pay or cancel", "pay"]);
+  assert.equal(await scene.offer(tableOf(order.payees), { begunAt: Now }), "pay or leave");
+});
+
+property("Only the check letters of an address pass, and its refusal never has them", 50, async ({ page }, below) => {
+  const address = hashOf(below(1e9)), text = page.format(address), at = below(64);
+  const mistyped = text.slice(0, at) + (text[at] === "0" ? "1" : "0") + text.slice(at + 1);
+  assert.ok(page.hasLetters(`bloom:${text}?amount=1`, address));
+  for (const other of [address, address.toUpperCase(), mistyped]) assert.ok(!page.hasLetters(other, other.toLowerCase()));
+  assert.doesNotMatch(page.refuseUnchecked([address]).split(" ")[2], /[A-F]/);
 });
 
 scenario("A page that follows a cancellation offers no second one", async (_, { describeProgress }) => {
@@ -198,7 +253,7 @@ scenario("Payments of strangers do not push a payment out of the search", async 
   scene.pay(Me, [invoice(10)]);
   for (let count = 0; count < 1050; count++) scene.pay(Thief, [row(Me, 1)]);
   scene.scanned = 100;
-  assert.deepEqual([await scene.offer(request(10)), await scene.offer({ payees: [row(Anna, 1)] })], ["standing leave", "ask pay"]);
+  assert.deepEqual([await scene.offer(request(10)), await scene.offer({ payees: [row(Anna, 1)] })], ["pay or leave", "pay"]);
 });
 
 for (const [cause, cut] of Object.entries({
@@ -207,9 +262,9 @@ for (const [cause, cut] of Object.entries({
   "the node's list is incomplete": scene => scene.history = { incomplete: true },
   "the node is behind": scene => scene.history = { isBehind: true },
 })) {
-  scenario(`Paying is not the main button if ${cause}`, async scene => {
+  scenario(`There is a doubt if ${cause}`, async scene => {
     cut(scene);
-    assert.deepEqual([await scene.offer(request(10)), await scene.offer(request(10))], ["ask leave", "ask leave"]);
+    assert.deepEqual([await scene.offer(request(10)), await scene.offer(request(10))], ["pay or leave", "pay or leave"]);
   });
 }
 
@@ -254,13 +309,27 @@ scenario("A row with a corrected reference is paid, under its table's name and u
   const said = await scene.check("Sal 01", rows);
   assert.deepEqual([said.headline, totalsOf(said), said.due, said.main], ["Paid", { Paid: "600 SHOP to 3 payees" }, undefined, "done"]);
   assert.equal(said.rows[2].state, "has got 300 SHOP under this name");
-  assert.deepEqual(await scene.warnings([rows[2], row(Shop, 1)]), ["With another reference, you paid 300 SHOP", undefined]);
+  assert.deepEqual(await scene.lines(tableOf([rows[2], row(Shop, 1)])), [[300], []]);
 });
 
-scenario("A table under a new name marks each address that was paid, with its last payment", async scene => {
+scenario("A table under a new name lists the payments to each address, and sums up the older ones", async scene => {
   scene.pay(Me, [row(Ben, 7)]);
   await scene.order("Bonus", [row(Anna, 11), row(Ben, 22)]);
-  assert.deepEqual(await scene.warnings([row(Anna, 11), row(Ben, 25)]), ["You paid 11 SHOP", "You paid 22 SHOP"]);
+  for (const coins of [1, 2, 3, 4]) scene.pay(Me, [row(Anna, coins)]);
+  const table = tableOf([row(Anna, 12), row(Ben, 25)]);
+  assert.deepEqual(await scene.lines(table), [[4, 3, 2, 12], [22, 7]]);
+  assert.equal(await scene.offer(table), "pay or leave");
+  assert.match(await scene.words(table), /2 of these 2 rows.*This pays every row in full/);
+});
+
+scenario("A used name says what it has paid, that nothing was sent now, and both ways on", async (scene, { describeUsedName }) => {
+  await scene.order("Sal", [row(Anna, 11), row(Ben, 22)], { isFinal: false });
+  const describe = async () => describeUsedName((await scene.check("Sal", [row(Anna, 11)])).whole);
+  assert.equal((await describe()).fact, "This name sent 33 SHOP, which is not final yet. Nothing was sent just now.");
+  scene.transactions[0].block.confirmations.final = true;
+  const { fact, ways } = await describe();
+  assert.match(fact, /^This name paid 33 SHOP on Jan .*\. Nothing was sent just now\.$/);
+  assert.match(ways.join(" "), /new period.*needs a new name.*correction pays only the differences/);
 });
 
 scenario("Changed amounts show their differences under this name, and none once the name is closed", async scene => {
@@ -298,7 +367,8 @@ scenario("A cancelled table has a rest until one is cancelled before it has begu
 
 scenario("A name that was cancelled before it paid anybody has no rest", async scene => {
   await scene.cancel("Sal");
-  const { headline, due, main, rows } = await scene.check("Sal", many);
+  const { headline, words, due, main, rows } = await scene.check("Sal", many);
+  assert.match(words, /new name/);
   assert.deepEqual([headline, due, main, rows], ["Cancelled", undefined, "done", []]);
 });
 
