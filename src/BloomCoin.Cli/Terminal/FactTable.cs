@@ -25,6 +25,9 @@ public sealed class FactTable(params string[] columns)
 
     private readonly List<string[]> _rows = [];
 
+    /// <summary>The name of a column that is never cut, because its cells are addresses; null if there is none.</summary>
+    public string? WholeColumn { get; init; }
+
     public bool IsEmpty => _rows.Count == 0;
 
     private IEnumerable<string[]> Lines => _rows.Prepend(columns);
@@ -33,7 +36,7 @@ public sealed class FactTable(params string[] columns)
     public void Add(params string?[] cells)
     {
         ArgumentOutOfRangeException.ThrowIfNotEqual(cells.Length, columns.Length, nameof(cells));
-        _rows.Add([.. cells.Select((cell, column) => Clean(cell, column == columns.Length - 1))]);
+        _rows.Add([.. cells.Select((cell, column) => Clean(cell, column == columns.Length - 1 || columns[column] == WholeColumn))]);
     }
 
     /// <summary>Writes the table as plain text.</summary>
@@ -70,11 +73,11 @@ public sealed class FactTable(params string[] columns)
 
     private int[] Widths() => [.. columns.Select((_, column) => Lines.Max(line => line[column].Length))];
 
-    private static string Clean(string? cell, bool isLast)
+    private static string Clean(string? cell, bool isWhole)
     {
         var words = new string([.. (cell ?? "").Select(c => char.IsControl(c) ? ' ' : c)]).Split(' ', StringSplitOptions.RemoveEmptyEntries);
         var text = words.Length == 0 ? Nothing : string.Join(' ', words);
-        return isLast || text.Length <= Widest ? text : text[..(Widest - Cut.Length)] + Cut;
+        return isWhole || text.Length <= Widest ? text : text[..(Widest - Cut.Length)] + Cut;
     }
 }
 

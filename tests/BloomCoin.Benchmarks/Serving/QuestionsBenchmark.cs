@@ -12,11 +12,12 @@ namespace BloomCoin.Benchmarks.Serving;
 
 /// <summary>
 /// Asks a node the questions of the API that read the chain, each with its largest page, on a chain of full blocks. The baseline is the
-/// tip, which reads nothing. Then reads the table of all payments, and follows it.
+/// tip, which reads nothing. Then reads the table of all payments, and follows it. Last, asks the questions of support on a second chain,
+/// whose payments are all of one address.
 /// </summary>
 /// <remarks>
 /// BLOOM_BENCH_PAYMENTS sets the number of payments, and BLOOM_BENCH_BLOCKS that of their blocks. BLOOM_BENCH_STORE selects SQLite or
-/// PostgreSQL, and BLOOM_BENCH_PARTS selects questions or table.
+/// PostgreSQL, and BLOOM_BENCH_PARTS selects questions, table or support.
 /// </remarks>
 internal static class QuestionsBenchmark
 {
@@ -35,6 +36,12 @@ internal static class QuestionsBenchmark
 
     public static async Task Run()
     {
+        if (RowFilter.HasPart("questions") || RowFilter.HasPart("table")) await RunOnChain(isOfOneAddress: false);
+        if (RowFilter.HasPart("support")) await RunOnChain(isOfOneAddress: true);
+    }
+
+    private static async Task RunOnChain(bool isOfOneAddress)
+    {
         var (folder, only) = (Directory.CreateTempSubdirectory("bloom-bench-"), Environment.GetEnvironmentVariable("BLOOM_BENCH_STORE"));
         using var sealer = PrivateKey.Generate();
         var since = TimeProvider.System.GetUtcNow().AddHours(-1).AddSeconds(-BlockTime * (Count / PerBlock));
@@ -45,8 +52,10 @@ internal static class QuestionsBenchmark
         {
             await File.WriteAllTextAsync($"{folder}/network.json", payers.Network.Definition!.ToJson());
             KeyFile.Create($"{folder}/sealer.key", sealer);
-            var blocks = payers.Seal(sealer, payers.Pay(Count).Chunk(PerBlock).Prepend(payers.Divide(Coins))).ToList();
-            var later = payers.Pay(Asked).ToList();
+            var busy = isOfOneAddress ? new BusyAddress(payers) : null;
+            var payments = busy is null ? payers.Pay(Count) : Enumerable.Range(0, Count).Select(_ => busy.Pay());
+            var blocks = payers.Seal(sealer, payments.Chunk(PerBlock).Prepend(busy?.Divide(Coins) ?? payers.Divide(Coins))).ToList();
+            var later = payers.Pay(busy is null ? Asked : 0).ToList();
             if (only is null or "SQLite")
             {
                 await Write(await ChainWriter.Open(folder, null));
@@ -77,14 +86,20 @@ internal static class QuestionsBenchmark
                 (await http.PostAsync(node.Api("resume"), null)).EnsureSuccessStatusCode().Dispose();   // the store has no vote of the key
                 await Eventually.True("the sealer has made the blocks final", async () =>
                     (await http.GetFromJsonAsync(node.Api("blocks?limit=1"), ApiJson.Default.BlockPage))!.Blocks[0].Confirmations!.Final);
-                if (RowFilter.HasPart("questions"))
+                await Eventually.True("the node is current", async () =>
+                {
+                    using var tip = await http.GetAsync(node.Api("tip"));
+                    return !tip.Headers.Contains("Bloom-Behind");
+                });
+                if (busy is not null || RowFilter.HasPart("questions"))
                 {
                     Console.WriteLine($"\n| {store}: {Count:n0} payments | ms: median of {Asked} | first | KB |\n|---|---|---|---|");
-                    foreach (var (name, route) in Questions(blocks, payers.Address))
+                    foreach (var (name, route) in busy?.Questions(blocks, Asked) ?? Questions(blocks, payers.Address))
                         await Time(http, name, number => node.Api(route(number)));
                 }
 
-                if (RowFilter.HasPart("table"))
+                if (busy is not null) await busy.CheckOrder(http, node);
+                if (busy is null && RowFilter.HasPart("table"))
                 {
                     await TimeTable(http, store, node, inUse);
                     await FeedTimes.Print(store, node, Token, blocks[0].Height, blocks[^1].Height, later);
@@ -160,8 +175,10 @@ internal static class QuestionsBenchmark
         for (var number = 0; number < Asked; number++)
         {
             var start = Stopwatch.GetTimestamp();
-            length = (await http.GetByteArrayAsync(question(number))).Length;
+            using var answer = await http.GetAsync(question(number));
             times.Add(start, Stopwatch.GetTimestamp());
+            if (!answer.IsSuccessStatusCode) throw new InvalidDataException($"{name}: {await answer.Content.ReadAsStringAsync()}");
+            length = (await answer.Content.ReadAsByteArrayAsync()).Length;
             if (number == 0) first = times.Quantile(1);
         }
 

@@ -24,6 +24,15 @@ public sealed class KeygenCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task A_new_key_for_another_address_needs_that_address_with_its_check_letters()
+    {
+        Assert.Equal(2, await _app.Run("keygen", _app.PathOf("my.key"), "--for", $"{TestBlocks.Bob}"));
+        Assert.Equal(0, await _app.Run("keygen", _app.PathOf("my.key"), "--for", TestApp.Bob));
+        using var key = KeyFile.Read(_app.PathOf("my.key")).Key!;
+        Assert.Equal((TestBlocks.Bob, AddressText.Format(key.PublicKey)), (key.Address, _app.Fact("key")));
+    }
+
+    [Fact]
     public async Task An_encrypted_key_takes_the_password_from_redirected_input()
     {
         _app.Input = new StringReader("secret\n");

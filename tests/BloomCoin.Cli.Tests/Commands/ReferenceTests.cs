@@ -45,7 +45,7 @@ public sealed class ReferenceTests : IDisposable
         Assert.Equal(0, await reader.Run("tx", payer.Fact("txid")!));
         Assert.Contains($"  output         {TestBlocks.Bob} 12.50000000 BLOOM{Environment.NewLine}  reference      INV-42{Environment.NewLine}  output         {_key.Address}", reader.Output, StringComparison.Ordinal);
         Assert.Equal(0, await reader.Run("history", TestBlocks.Bob.ToString()));
-        Assert.EndsWith($"  INV-42     {payer.Fact("txid")}", reader.Output.TrimEnd(), StringComparison.Ordinal);
+        Assert.EndsWith($"  {_key.Address}  INV-42     {payer.Fact("txid")}", reader.Output.TrimEnd(), StringComparison.Ordinal);
     }
 
     [Theory]

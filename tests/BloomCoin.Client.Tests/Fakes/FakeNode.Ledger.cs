@@ -41,10 +41,13 @@ internal sealed partial class FakeNode
     public Task<FoundBlock?> GetBlockAt(int height, CancellationToken cancellation = default) =>
         Answer(() => height < _best.Count ? Found(_best[height]) : null, cancellation);
 
+    /// <summary>Returns how many blocks the next list can see, as if the node had lost the others for a moment.</summary>
+    public Func<int> CountListable { get; set; } = () => int.MaxValue;
+
     public Task<BlockSummary[]> ListBlocks(int start, int count, CancellationToken cancellation = default) => Answer<BlockSummary[]>(
         () =>
         [
-            .. _best.Skip(start).Take(count).Select((hash, index) => new BlockSummary(
+            .. _best.Take(CountListable()).Skip(start).Take(count).Select((hash, index) => new BlockSummary(
                 start + index, _blocks[hash].Block[..BlockHeader.Length], _blocks[hash].Block.Length, Block.TryParse(_blocks[hash].Block, out var block, out _) ? block.Transactions.Count : 0,
                 Confirm(start + index) is null ? null : TestBlocks.Alice,
                 Confirm(start + index))),

@@ -16,6 +16,8 @@ public static class BalanceCommand
         the part that is not mature yet. What a payment can spend now is "available": it includes pending payments and their change.
         "waiting" can be spent after the next block, because it depends on too many pending payments. "next change" is the id that the
         next change of its signers must have. Ends with 2 if the node is not current.
+
+        With --at, shows the total at a past moment, and the last block up to it. Ends with 1 until a final block is dated after the moment.
         """;
 
     private const string Example = "bloom balance 712c8d5eac95a29dcff0c000690d37ba7457f2e71b5e9f496a15131de618292b --unspent";
@@ -28,10 +30,35 @@ public static class BalanceCommand
         var address = new AddressArgument();
         var unspent = new Option<bool>("--unspent") { Description = "List the unspent outputs too." };
         var json = new JsonOption();
-        var command = new Verb("balance", Description, Example) { address, unspent, json };
-        command.SetAction((parsed, cancellation) => NodeCommand.ReadAccount(context, node, parsed, async api =>
+        var at = new Option<string?>("--at")
+        {
+            Description = "The end of a day in UTC, such as 2026-03-31, or of a minute or second: 2026-12-31T23:59:59+01:00",
+            HelpName = "DAY",
+        };
+        var command = new Verb("balance", Description, Example) { address, unspent, at, json };
+        command.Validators.Add(result =>
+        {
+            if (result.GetResult(at) is not null && result.GetValue(unspent)) result.AddError("--at cannot be combined with --unspent");
+        });
+        command.SetAction((parsed, cancellation) =>
         {
             UncheckedOption.Register(context, UncheckedOption.In(parsed.GetResult(address)!.Tokens[0].Value), isAllowed: true);
+            return parsed.GetValue(at) is { } moment
+                ? NodeCommand.Run(context, node, parsed, api => ShowPast(api, parsed, moment, cancellation), cancellation)
+                : NodeCommand.ReadAccount(context, node, parsed, api => ShowPresent(api, parsed, cancellation), cancellation);
+        });
+        return command;
+
+        // A past balance is final, so that of a node that is behind is right too.
+        async Task<int> ShowPast(NodeApi api, ParseResult parsed, string moment, CancellationToken cancellation)
+        {
+            var path = $"addresses/{parsed.GetValue(address)}/balance?at={Uri.EscapeDataString(moment)}";
+            var facts = await api.Get(path, ApiJson.Default.PastBalanceFacts, cancellation);
+            return context.Show(facts, ApiJson.Indented.PastBalanceFacts, parsed.GetValue(json), BalanceText.WriteTo);
+        }
+
+        async Task ShowPresent(NodeApi api, ParseResult parsed, CancellationToken cancellation)
+        {
             var facts = await Read(context, api, parsed.GetValue(address), parsed.GetValue(unspent), cancellation);
             if (facts is { CanSetSigners: true, Available: not null } && api.WhyNotCurrent is null)
             {
@@ -40,8 +67,7 @@ public static class BalanceCommand
             }
 
             context.Show(facts, ApiJson.Indented.BalanceFacts, parsed.GetValue(json), BalanceText.WriteTo);
-        }, cancellation));
-        return command;
+        }
     }
 
     /// <summary>Reads the sums and the outputs of one moment. A block between two answers would show a payment twice, or never.</summary>
@@ -97,6 +123,15 @@ public static class BalanceText
         facts.Signers?.WriteTo(sheet, "signers", FormattableString.Invariant($"since block {facts.Signers.Height}"));
         if (facts.NextChange is { } number) sheet.Add("next change", ReservedIds.OfChange(number));
         foreach (var unspent in facts.Unspent ?? []) unspent.WriteTo(sheet);
+    }
+
+    public static void WriteTo(this PastBalanceFacts facts, FactSheet sheet)
+    {
+        sheet.Add("address", sheet.HandOut(Hash256.Parse(facts.Address)));
+        sheet.Add("at", facts.At);
+        if (facts.Block is { } block) sheet.Add("block", $"{block.Height}");
+        if (facts.Block?.Time is { } time) sheet.Add("time", time);
+        sheet.Add("total", sheet.Coins(facts.Total));
     }
 
     public static void WriteTo(this UnspentFacts facts, FactSheet sheet) => sheet.Add(

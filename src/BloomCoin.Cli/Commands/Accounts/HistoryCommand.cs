@@ -1,4 +1,5 @@
 using System.CommandLine;
+using BloomCoin.Chain;
 using BloomCoin.Cli.Commands.Network;
 using BloomCoin.Cli.Commands.Peers;
 using BloomCoin.Cli.Commands.Queries;
@@ -14,11 +15,16 @@ public static class HistoryCommand
 {
     private const int Shown = 20, MostShown = 1000;
 
+    /// <summary>The digits of an address that a terminal shows. Another address with the same first 16 takes about 2^64 attempts.</summary>
+    private const int ShownDigits = 16;
+
+    private const string OtherSide = "other side";
+
     private const string Description = """
         Lists the transactions that paid an address or were paid by it: pending ones first, then newest first. "sent" is what others got,
         without change and fee. A pending one is "contested" if it can still be lost, because another transaction spends the same coins.
         --statement and --csv print a table for spreadsheets, with the balance after each row: of the whole history, or of a period.
-        Ends with 2 if the node is not current.
+        A terminal shows only the start of the other side's address; bloom tx has all of it. Ends with 2 if the node is not current.
         """;
 
     private const string Example = "bloom history 712c8d5eac95a29dcff0c000690d37ba7457f2e71b5e9f496a15131de618292b --count 50";
@@ -83,7 +89,11 @@ public static class HistoryCommand
         string[] reference = page.Transactions.Any(transaction => transaction.References is not null) ? ["reference"] : [];
         string[] fee = page.Transactions.Any(transaction => transaction.Fee > 0) ? ["fee"] : [];
         string[] kind = page.Transactions.Any(transaction => KindOf(transaction) is not null) ? ["kind"] : [];
-        var table = new FactTable(["block", "time", "received", "sent", .. fee, .. kind, .. reference, "txid"]);
+        string[] other = page.Transactions.Any(transaction => transaction.Other is not null) ? [OtherSide] : [];
+        var table = new FactTable(["block", "time", "received", "sent", .. fee, .. kind, .. other, .. reference, "txid"])
+        {
+            WholeColumn = OtherSide,
+        };
         foreach (var row in page.Transactions)
         {
             var place = row.Height is { } height ? Invariant($"{height}") : row.Contested == true ? "contested" : "pending";
@@ -91,7 +101,8 @@ public static class HistoryCommand
             table.Add(
             [
                 place, row.Time, Sum(row.Received - change), Sum(row.Sent - change - (row.Fee ?? 0)), .. fee.Select(_ => Sum(row.Fee ?? 0)),
-                .. kind.Select(_ => KindOf(row)), .. reference.Select(_ => Describe(row.References)), row.Txid,
+                .. kind.Select(_ => KindOf(row)), .. other.Select(_ => OtherOf(row, sheet)),
+                .. reference.Select(_ => Describe(row.References)), row.Txid,
             ]);
         }
 
@@ -100,6 +111,11 @@ public static class HistoryCommand
             row.Signers?.WriteTo(
                 sheet, "signers", row.Height is { } height ? Invariant($"set in block {height}") : "set by a pending transaction");
     }
+
+    /// <summary>Returns who has paid, or is paid. A terminal has no room for a whole address beside the txid.</summary>
+    private static string? OtherOf(HistoryFacts row, FactSheet sheet) => Hash256.TryParse(row.Other, out var other)
+        ? (sheet.IsForPeople ? $"{sheet.Address(other)[..ShownDigits]}..." : $"{other}") + (row.AndOthers == true ? " and others" : "")
+        : null;
 
     private static string? KindOf(HistoryFacts row) => row.Signers is not null ? "signers" : row.Cancels == true ? "cancelled" : null;
 

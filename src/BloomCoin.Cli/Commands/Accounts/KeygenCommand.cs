@@ -43,14 +43,26 @@ public static class KeygenCommand
                 + "The command asks for the old password first.",
             HelpName = "KEY",
         };
+        var account = new Option<Hash256?>("--for")
+        {
+            Description = "Let the file pay from this address instead of the key's own, once bloom signers has made the key a signer.",
+            HelpName = "ADDRESS",
+            CustomParser = result =>
+            {
+                var text = result.Tokens[0].Value.Trim();
+                if (!PaymentRequest.TryParseChecked(text, out var request, out var fault)) result.AddError($"{text} {fault}");
+                return request?.Address;
+            },
+        };
         var json = new JsonOption("Print JSON.");
-        var command = new Verb("keygen", Description, Example) { file, devnet, encrypt, agent, address, from, json };
+        var command = new Verb("keygen", Description, Example) { file, devnet, encrypt, agent, address, from, account, json };
         command.Validators.Add(result =>
         {
             var hasAgent = result.GetResult(agent) is not null;
             if (!hasAgent && result.GetResult(address) is not null) result.AddError("--address needs --agent");
             if (hasAgent && (result.GetValue(devnet) || result.GetValue(encrypt)))
                 result.AddError("--agent cannot be combined with --devnet or --password");
+            if (hasAgent && result.GetResult(account) is not null) result.AddError("--for cannot be combined with --agent");
             if (result.GetResult(from) is not null && (hasAgent || result.GetValue(devnet)))
                 result.AddError("--from cannot be combined with --agent or --devnet");
         });
@@ -64,7 +76,9 @@ public static class KeygenCommand
                 ? PayCommand.Open(context, source)
                 : (parsed.GetValue(devnet) ? PrivateKey.OfDevnet() : PrivateKey.Generate(), null);
             using var key = made;
-            return key is null ? context.End(ExitCode.Unusable, fault!) : Store(context, path, key, parsed.GetValue(encrypt), asJson);
+            if (key is null) return context.End(ExitCode.Unusable, fault!);
+            using var bound = parsed.GetValue(account) is { } other ? key.For(other) : null;
+            return Store(context, path, bound ?? key, parsed.GetValue(encrypt), asJson);
         });
         return command;
     }
