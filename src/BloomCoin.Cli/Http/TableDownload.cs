@@ -45,7 +45,9 @@ internal sealed class TableDownload(NodeReader node, TableQuery query)
 
             await Task.Delay(Backoff.Overload.After(++attempts), node.Time, cancellation);
             var rest = query with { After = count == 0 ? query.After : new(height - 1, null), Through = first.Last!.Value.Height };
-            answer = new(node, rest) { NeedsLast = true };
+
+            // A slow database is as silent at the same block again, so the limit grows with the time that has brought no row.
+            answer = new(node, rest) { NeedsLast = true, ExtraTime = node.Time.GetElapsedTime(worked) };
         }
     }
 }

@@ -10,12 +10,12 @@ namespace BloomCoin.Wallet.Reading;
 internal sealed class AnswerBody(NodeReader reader, HttpResponseMessage answer, Stream content, string path, AnswerType type, string detour)
     : Stream
 {
-    /// <summary>How long a body may be silent. A stream without events has a comment every 20 s.</summary>
-    private static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(30);
-
     private readonly CancellationTokenSource _end = new(Timeout.InfiniteTimeSpan, reader.LimitTime);
 
     public HttpResponseMessage Answer => answer;
+
+    /// <summary>How long the body may be silent. A stream without events has a comment every 20 s.</summary>
+    public TimeSpan SilenceTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
     /// <summary>How many more bytes may come. A caller that keeps them in memory sets it.</summary>
     public long Remaining { get; set; } = long.MaxValue;

@@ -55,13 +55,18 @@ internal sealed class PaymentTableReader(NodeReader node, TableQuery query)
     /// <summary>Whether an answer that does not announce its last block is a failure. A proxy may drop the header.</summary>
     public bool NeedsLast { get; init; }
 
+    /// <summary>How much longer than usual the answer may take to begin, and may be silent.</summary>
+    public TimeSpan ExtraTime { get; init; }
+
     /// <summary>The last block that the answer has announced; null before the answer, and if it has announced none.</summary>
     public TablePosition? Last { get; private set; }
 
     /// <summary>Returns each row with its line. The last one has the kind <see cref="PaymentRow.End"/>, or else the read fails.</summary>
     public async IAsyncEnumerable<(PaymentRow Row, string Line)> Read([EnumeratorCancellation] CancellationToken cancellation)
     {
-        await using var body = await node.Open(new(query.ToPath(), AnswerType.Table), cancellation);
+        var request = new NodeRequest(query.ToPath(), AnswerType.Table) { Timeout = NodeReader.AnswerTimeout + ExtraTime };
+        await using var body = await node.Open(request, cancellation);
+        body.SilenceTimeout += ExtraTime;
 
         // The node refuses a range whose end it lacks. Without an end, the range reaches to the present.
         if (query is { Through: null, To: null, IsPage: false } && NodeLag.ReasonOf(body.Answer) is { } reason)
