@@ -7,7 +7,7 @@ public static class TypingMistakes
 {
     private const string Digits = "0123456789abcdef";
 
-    /// <summary>Returns texts with one wrong digit or two swapped ones: in lower case, upper case, and the original case, in turn.</summary>
+    /// <summary>Returns texts with one wrong digit or two swapped ones: in lower, upper and the original case, in turn.</summary>
     public static IEnumerable<string> Of(Hash256 address, int count, int seed)
     {
         var random = new Random(seed);

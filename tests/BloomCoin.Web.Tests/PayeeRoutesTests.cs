@@ -38,7 +38,8 @@ public sealed class PayeeRoutesTests
     {
         using var web = await WebServer.Start();
         var right = AddressText.Format(Hash256.Parse(Payee));
-        var inOneCase = TypingMistakes.Of(Hash256.Parse(Payee), count: 30, seed: 1).Where(typed => AddressText.TryParse(typed, out _, out _));
+        var inOneCase = TypingMistakes.Of(Hash256.Parse(Payee), count: 30, seed: 1)
+            .Where(typed => AddressText.TryParse(typed, out _, out _));
         foreach (var typed in inOneCase.Append(Payee).Append(right))
         {
             foreach (var text in (string[])[typed, $"bloom:{typed}"])

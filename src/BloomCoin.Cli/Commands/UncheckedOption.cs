@@ -11,7 +11,7 @@ internal sealed class UncheckedOption : Option<bool>
 
     public UncheckedOption()
         : base("--unchecked") =>
-        Description = "Accept addresses without their check letters, all in one case. Use it only for addresses that a program has written.";
+        Description = "Accept addresses without their check letters, in one case. Use it only for addresses that a program has written.";
 
     /// <summary>Returns the address of a valid argument if it lacks its letters. A key file needs none.</summary>
     public static IReadOnlyList<UncheckedAddress> In(string argument) =>

@@ -32,8 +32,9 @@ public sealed class MistypedAddressTests : IDisposable
     [
         "pay KEY TO 1 --no-wait", "pay KEY TO all --no-wait", "pay KEY TO 1 --id a --no-wait", "pay KEY TO 1 --reference INV-1 --no-wait",
         "pay KEY TO 1 --dry-run", "pay KEY bloom:TO?amount=1 --no-wait", "pay KEY https://node.example/wallet#BLOOM:TO 1 --no-wait",
-        "pay KEY --file TABLE --id a --yes --no-wait", "pay KEY --file LINKS --id a --yes --no-wait --json", "pay KEY --file TABLE --dry-run",
-        "pay KEY TO 1 --id a --draft NEW", "pay KEY --file TABLE --id a --draft NEW", "request TO 1", "request bloom:TO --json",
+        "pay KEY --file TABLE --id a --yes --no-wait", "pay KEY --file LINKS --id a --yes --no-wait --json",
+        "pay KEY --file TABLE --dry-run", "pay KEY TO 1 --id a --draft NEW", "pay KEY --file TABLE --id a --draft NEW",
+        "request TO 1", "request bloom:TO --json",
         "network new NEW --sealers 1 --allocate TO=5", "network new NEW --sealers 1 --allocate TABLE",
         "network new NEW --sealers 1 --allocate 1:KEY,TO=5",
     ];
@@ -117,11 +118,18 @@ public sealed class MistypedAddressTests : IDisposable
 
     [Theory]
     [InlineData("address KEY"), InlineData("address KEY --json"), InlineData("keygen NEW --from KEY"), InlineData("balance KEY")]
-    [InlineData("keygen NEW --from KEY --json"), InlineData("request KEY"), InlineData("network new NEW --sealers 1 --allocate KEY=5")]
+    [InlineData("keygen NEW --from KEY --json"), InlineData("request KEY")]
     public async Task The_address_of_a_key_is_handed_out_with_its_letters_also_into_a_pipe(string command)
     {
         Assert.Equal(0, await Run(command, Lower));
         Assert.Contains(AddressText.Format(_key.Address), _app.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_key_file_can_get_the_first_coins()
+    {
+        Assert.Equal(0, await Run("network new NEW --sealers 1 --allocate KEY=5", Lower));
+        Assert.Equal($"{_key.Address} 5.00000000 BLOOM", _app.Fact("allocation"));
     }
 
     [Fact]

@@ -85,7 +85,8 @@ public sealed class NetworkCommandTests : IDisposable
         var network = NetworkDefinition.Parse(await File.ReadAllBytesAsync(Path.Combine(Folder, "network.json")));
         Assert.Equal([new(2, address), new(3, address)], network.Allocations);
         Assert.Equal(signers, network.FirstSigners[address]);
-        Assert.Equal($"2 of 3 keys sign for {address} at first", _app.Fact("shared"), ignoreCase: true);
+        Assert.Equal($"2 of 3 keys sign for {AddressText.Format(address)} at first", _app.Fact("shared"));
+        Assert.StartsWith(AddressText.Format(address), _app.Fact("allocation"), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -278,7 +279,7 @@ public sealed class NetworkCommandTests : IDisposable
             fee_rate         none: wallets pay 1 unit a byte, but nodes accept payments without a fee
             gigabyte         costs a stranger nothing: whoever owns one unit can write it, and every node stores it
             idle_time        300 s between blocks while there is nothing to confirm
-            allocation       {AddressText.Format(keys[1])} 1000000.00000000 SHOP
+            allocation       {keys[1]} 1000000.00000000 SHOP
             change           at height 5000
             reward           0.00000000 SHOP a block
 

@@ -51,6 +51,7 @@ internal sealed class ResumedNetwork(Recording recording, List<HostedNode> seale
         foreach (var (words, expected, password) in recording.Notes.Commands)
         {
             string[] arguments = [.. words.Select(word => File.Exists(recording.PathOf(word)) ? recording.PathOf(word) : word)];
+            if (words.Contains("--rest")) arguments = [.. arguments, "--unchecked"];   // a new payment, and the table has lower case
             var (code, lines) = await (password is null
                 ? Bloom.Run(Node, arguments)
                 : Bloom.RunAndType(Node, (await File.ReadAllLinesAsync(recording.PathOf(password)))[0], arguments));

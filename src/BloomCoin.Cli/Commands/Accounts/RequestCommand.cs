@@ -17,7 +17,8 @@ public static class RequestCommand
         opens the node's wallet page on a phone with everything filled in.
         """;
 
-    private const string Example = "bloom request 712c8d5Eac95A29dCFf0c000690d37bA7457f2e71b5e9f496a15131de618292b 12.50 --reference INV-42";
+    private const string Example =
+        "bloom request 712c8d5Eac95A29dCFf0c000690d37bA7457f2e71b5e9f496a15131de618292b 12.50 --reference INV-42";
 
     private const string UncheckedLink = "the link lacks the check letters too, so wallets refuse it unless the payer overrules them: "
         + "name the key file, or the address as bloom address prints it";

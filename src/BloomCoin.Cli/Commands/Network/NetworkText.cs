@@ -28,7 +28,12 @@ public static class NetworkText
         if (facts.SignersFrom is { } first) sheet.Add("signers", first == 1 ? Signers : Invariant($"{Signers}, from height {first} on"));
         if (facts.IdleTime is { } idle) sheet.Add("idle_time", $"{idle} s between blocks while there is nothing to confirm");
         foreach (var allocation in facts.Allocations ?? [])
-            sheet.Add("allocation", $"{sheet.HandOut(Hash256.Parse(allocation.Address))} {Amount.Format(allocation.Amount)} {facts.Symbol}");
+        {
+            // An address with several signers has no key file, so its owners learn it here.
+            var owner = allocation.Signers is null ? sheet.Address(allocation.Address) : sheet.HandOut(Hash256.Parse(allocation.Address));
+            sheet.Add("allocation", $"{owner} {Amount.Format(allocation.Amount)} {facts.Symbol}");
+        }
+
         foreach (var shared in (facts.Allocations ?? []).Where(allocation => allocation.Signers is not null).DistinctBy(one => one.Address))
             shared.Signers!.WriteTo(sheet, "shared", $"sign for {sheet.HandOut(Hash256.Parse(shared.Address))} at first");
         var before = facts.Sealers;

@@ -13,7 +13,8 @@ namespace BloomCoin.Cli.Commands.Paying;
 /// <param name="payee">The order, without its fee.</param>
 /// <param name="refused">The payee's address if it lacks its letters, and is paid only if the id has begun.</param>
 /// <param name="journal">The journal of the ids that were paid without marks; null if there is none.</param>
-internal sealed class SinglePayment(PaySession session, WalletOrder payee, IReadOnlyList<UncheckedAddress> refused, IPaymentJournal? journal)
+internal sealed class SinglePayment(
+    PaySession session, WalletOrder payee, IReadOnlyList<UncheckedAddress> refused, IPaymentJournal? journal)
 {
     private readonly CommandContext _context = session.Context;
     private readonly PayOptions _options = session.Options;
