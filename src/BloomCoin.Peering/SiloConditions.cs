@@ -32,8 +32,8 @@ public sealed class SiloConditions(TimeProvider time)
     /// <summary>Reports whether a condition holds. Call it as often as convenient: only a change has an effect.</summary>
     /// <param name="kind">The condition.</param>
     /// <param name="text">
-    /// One sentence without secrets that names the cause and what to do; null if the condition does not hold. Everybody who reaches the HTTP port can read it, except
-    /// those about the database and that of <see cref="ConditionKind.PeerUnreachable"/>, which contain addresses.
+    /// One sentence without secrets that names the cause and what to do; null if the condition does not hold. Everybody who
+    /// reaches the HTTP port can read it without its addresses. Some kinds, such as those about the database, show everybody a fixed text.
     /// </param>
     /// <param name="publicText">The cause without addresses, for a kind that has several causes.</param>
     public void Report(ConditionKind kind, string? text, string? publicText = null) => Update(_active, kind, text, publicText);

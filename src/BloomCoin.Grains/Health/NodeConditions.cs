@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using System.Text.RegularExpressions;
 using BloomCoin.Abstractions;
 using BloomCoin.Peering;
 using Microsoft.Extensions.Hosting;
@@ -107,7 +108,7 @@ public sealed class NodeConditions : BackgroundService
 /// <param name="Text">The cause and what to do, in one line. Begins with the names of the silos if the condition concerns only some of them.</param>
 /// <param name="IsHere">Whether it holds on this silo.</param>
 /// <param name="PublicCause">What the silo has given as the cause for everybody, if anything.</param>
-public sealed record NodeCondition(ConditionKind Kind, string Text, bool IsHere, string? PublicCause = null)
+public sealed partial record NodeCondition(ConditionKind Kind, string Text, bool IsHere, string? PublicCause = null)
 {
     private const string AskWithToken = "bloom status says more with the node's token";
 
@@ -128,8 +129,20 @@ public sealed record NodeCondition(ConditionKind Kind, string Text, bool IsHere,
         ConditionKind.DatabaseDamaged => $"the database is damaged; {AskWithToken}",
         ConditionKind.DatabaseFails => $"a call of the database keeps failing or waiting; {AskWithToken}",
         ConditionKind.DatabaseAtRisk => $"the database needs its administrator; {AskWithToken}",
-        _ => Text,
+        _ => Addresses.IsMatch(Text) ? $"{Addresses.Replace(Text, "(hidden)")}; {AskWithToken}" : Text,
     };
+
+    /// <summary>Matches an IPv4 address, an IPv6 address, or a host's name with a port. A node ID can stand before each.</summary>
+    [GeneratedRegex(
+        """
+        ([\da-f]{16}@)? (?<![\w.-]) (
+            \[? ( ([\da-f]{1,4}:){7} | [\da-f:]*:: ) ([\w:.%]*\w)? (\] (:\d+)?)?
+          | \d{1,3} (\.\d{1,3}){3} (:\d+)?
+          | (?<!:) (?=[\d.-]*[a-z_]) [\w.-]+ :\d+ )
+        """,
+        RegexOptions.IgnorePatternWhitespace | RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture,
+        Timeout.Infinite)]
+    private static partial Regex Addresses { get; }
 
     /// <summary>Joins what several silos report in the same words, so that all silos show the same.</summary>
     /// <param name="here">The conditions of this silo.</param>

@@ -28,6 +28,32 @@ public sealed class ConditionsCheckTests
         Assert.Equal("peer 203.0.113.5:8333 cannot be reached", result.Data[NodeHealth.ForOperators]);
     }
 
+    [Theory]
+    [InlineData("203.0.113.5"), InlineData("203.0.113.5:8333"), InlineData("3fa9c2d41b7e8a05@203.0.113.5")]
+    [InlineData("2001:db8::5"), InlineData("[2001:db8::5]:8333"), InlineData("2001:db8:1:2:3:4:5:6"), InlineData("::ffff:203.0.113.5")]
+    [InlineData("3fa9c2d41b7e8a05@2001:db8:1:2::"), InlineData("[fe80::5%2]:8333"), InlineData("3fa9c2d41b7e8a05@bank.example:8333")]
+    [InlineData("bank.example:8333"), InlineData("Bank-2:8333"), InlineData("3com.example:8333"), InlineData("node_1:8333")]
+    public void No_condition_shows_an_address_to_a_visitor(string address)
+    {
+        foreach (var kind in Enum.GetValues<ConditionKind>())
+        {
+            string Fill(string name) => $"No answer from: {name}, {name}. Start it ({name}), or set Connect={name}; run bloom lost {name}";
+            var result = ConditionsCheck.Judge([new NodeCondition(kind, Fill(address), true)]);
+            string[] shown = [result.Description!, .. (string[])result.Data[NodeHealth.Delays]];
+            Assert.All(shown, text => Assert.True(
+                text.StartsWith($"{Fill("(hidden)")}; ", StringComparison.Ordinal) || !text.Contains("No answer", StringComparison.Ordinal),
+                $"{kind}: {text}"));
+            Assert.Equal(Fill(address), result.Data[NodeHealth.ForOperators]);
+        }
+    }
+
+    [Fact]
+    public void Times_settings_and_figures_are_not_taken_for_addresses()
+    {
+        const string Text = "block 12, of 2027-01-10 07:03:12Z: set Bloom:Gateway:Connect:0 in 0.18.0 for compute-1: 1.5 s, e6babfe1...";
+        Assert.Equal(Text, ConditionsCheck.Judge([new NodeCondition(ConditionKind.SealerWaits, Text, true)]).Description);
+    }
+
     [Fact]
     public void Everybody_sees_the_cause_of_a_missing_peer_and_which_conditions_are_only_delays()
     {
