@@ -48,7 +48,12 @@ internal sealed record AbsentSilos([property: Id(0)] long Version, [property: Id
 /// <param name="IsLost">Whether it has ended without a shutdown.</param>
 [GenerateSerializer, Immutable, Alias("conditions.absent-silo.v1")]
 internal sealed record AbsentSilo(
-    [property: Id(0)] string Name, [property: Id(1)] int Roles, [property: Id(2)] DateTimeOffset Since, [property: Id(3)] bool IsLost);
+    [property: Id(0)] string Name, [property: Id(1)] int Roles, [property: Id(2)] DateTimeOffset Since, [property: Id(3)] bool IsLost)
+{
+    /// <summary>Its IP address and port; null from a silo of 0.17.0.</summary>
+    [Id(4)]
+    public string? Endpoint { get; init; }
+}
 
 /// <summary>A condition of a silo.</summary>
 /// <param name="Kind">The number of its kind. A silo of a later version can have kinds that others do not know.</param>

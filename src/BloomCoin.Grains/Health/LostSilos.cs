@@ -58,7 +58,10 @@ public sealed class LostSilos(IClusterMembershipService membership, Func<SiloAdd
             var status = now.GetValueOrDefault(address)?.Status;
             if (status == SiloStatus.Active) continue;
             _absent.RemoveAll(other => other.Name == silo.Name);
-            _absent.Add(new AbsentSilo(silo.Name, (int?)silo.Roles ?? 0, time.GetUtcNow(), IsLost: status == SiloStatus.Dead));
+            _absent.Add(new AbsentSilo(silo.Name, (int?)silo.Roles ?? 0, time.GetUtcNow(), IsLost: status == SiloStatus.Dead)
+            {
+                Endpoint = address.Endpoint.ToString(),
+            });
         }
 
         _version = version;
@@ -73,7 +76,10 @@ public sealed class LostSilos(IClusterMembershipService membership, Func<SiloAdd
             Record(snapshot.Version.Value, snapshot.Members.Values);
     }
 
-    /// <summary>Gives a new silo the place of the absent one of its name, or else of the last one of its role that has left.</summary>
+    /// <summary>
+    /// Gives a new silo the place of the absent one of its name, or else of one of its role: the one at its address and port, or the last
+    /// one that has left.
+    /// </summary>
     /// <remarks>
     /// A silo has a new name after each start by default. If a lost silo came first, the restart of another one would hide the loss. If a
     /// stopped silo came first, the pod that replaces a lost one would take a place that an earlier rollout has left.
@@ -84,8 +90,9 @@ public sealed class LostSilos(IClusterMembershipService membership, Func<SiloAdd
         {
             silo.Roles ??= rolesOf(address);
             if (!silo.IsNew) continue;
+            var ofRole = _absent.FindAll(other => silo.Roles?.HasFlag((SiloRoles)other.Roles) == true);
             var place = _absent.Find(other => other.Name == silo.Name)
-                ?? _absent.FindLast(other => silo.Roles?.HasFlag((SiloRoles)other.Roles) == true);
+                ?? ofRole.FindLast(other => other.Endpoint == address.Endpoint.ToString()) ?? ofRole.LastOrDefault();
             if (place is not null) _absent.Remove(place);
             silo.IsNew = place is null && silo.Roles is null;
         }

@@ -27,6 +27,9 @@ let recent;
 /** @type {string[]} The silos that were lost, and that no other silo has replaced. */
 let lostSilos = [];
 
+/** Whether the node has listed its silos, and none of them is a gateway. */
+let lacksGateway = false;
+
 /** The seconds since the last state. They are counted, so that a computer that wakes from sleep raises no alarm. */
 let silence = 0;
 
@@ -42,7 +45,8 @@ export function watchHealth() {
     state: state => [known.state, known.lost, silence] = [state, undefined, 0],
     lost: lost => known.lost = lost,
     health: health => known.health = health,
-    cluster: cluster => lostSilos = cluster.lost ?? [],
+    cluster: (/** @type {{ silos?: { is_gateway: boolean }[], lost?: string[] }} */ cluster) =>
+      [lostSilos, lacksGateway] = [cluster.lost ?? [], cluster.silos?.every(silo => !silo.is_gateway) ?? false],
     vitals: vitals => recent = vitals.recent,
   };
   for (const [kind, handle] of Object.entries(handlers)) {
@@ -97,6 +101,11 @@ function judge(needsOperator, isStale) {
   }
 
   if (isCutOff) return { state: "recovering", title: "Reconnecting", detail: `The connection is lost, and this page keeps trying. ${age}` };
+
+  if (lacksGateway) {
+    const detail = "The cluster reaches no other node without a gateway. Start one, unless one is restarting.";
+    return { state: "recovering", title: "No gateway", detail };
+  }
 
   const isLate = isStale || Boolean(health?.reasons.length);
   const fault = gone && isStale ? `${gone} has left the cluster, and its work waits for another silo`

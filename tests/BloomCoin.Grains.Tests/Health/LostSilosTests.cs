@@ -72,6 +72,19 @@ public sealed class LostSilosTests : IDisposable
     }
 
     [Fact]
+    public void A_silo_with_a_new_name_takes_the_place_of_the_one_at_its_port()
+    {
+        After(101, "compute-a", SiloStatus.Active);
+        After(201, "compute-b", SiloStatus.Active);
+        After(101, "compute-a", SiloStatus.ShuttingDown);
+        After(201, "compute-b", SiloStatus.Dead);
+        Assert.Equal(["compute-b"], After(102, "compute-c", SiloStatus.Active));
+
+        After(102, "compute-c", SiloStatus.Dead);
+        Assert.Equal(["compute-c"], After(202, "compute-d", SiloStatus.Active));
+    }
+
+    [Fact]
     public void A_silo_that_starts_later_learns_the_list_and_keeps_it_when_the_oldest_silo_is_lost_too()
     {
         After(2, "compute-2", SiloStatus.Dead);
@@ -101,7 +114,8 @@ public sealed class LostSilosTests : IDisposable
         Assert.Equal(LostSilos.Limit + 1, _lost.Share().Silos.Length);
     }
 
-    private static SiloAddress AddressOf(int generation) => SiloAddress.New(IPAddress.Loopback, 11111, generation);
+    /// <summary>Each hundred of generations has a port.</summary>
+    private static SiloAddress AddressOf(int generation) => SiloAddress.New(IPAddress.Loopback, 11111 + (generation / 100), generation);
 
     private static SiloReport Report(int generation, LostSilos watch) => new(AddressOf(generation), "", []) { Absent = watch.Share() };
 

@@ -29,6 +29,7 @@ public sealed class ScriptedViewTests
         Assert.Equal(place, await Read(page, "document.getElementById('flow').offsetTop"));
         await Shows("healed", 2, "Recovering", "just begun to work again");
         await Shows("healed", 30, "Healthy, but a silo is lost", "has lost compute-1, without a replacement");
+        await Shows("alone", 2, "No gateway", "reaches no other node");
         await Shows("stalled", 2, "Needs an operator", "The next block is overdue");
         await Expect(page.Locator("#attention")).ToContainTextAsync("start one of e6babfe1");
         await Shows("unreachable", 2, "Reconnecting", "this page keeps trying");

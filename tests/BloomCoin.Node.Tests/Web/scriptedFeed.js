@@ -5,7 +5,7 @@
   const NoChain = "the chain grain does not answer";
 
   const feed = {
-    /** @type {"starting" | "healthy" | "slow" | "busy" | "failover" | "healed" | "stalled" | "unreachable"} */
+    /** @type {"starting" | "healthy" | "slow" | "busy" | "failover" | "healed" | "alone" | "stalled" | "unreachable"} */
     scene: "starting",
     hasLoss: false,
     isIdle: false,
@@ -90,7 +90,7 @@
     const reasons = scene === "stalled" ? [Waits] : scene === "slow" || scene === "failover" ? [NoChain] : delays;
     const recovering = scene === "failover" ? reasons : [];
     send("health", { reasons, delays, recovering, needs_operator: scene === "stalled" ? reasons : [] });
-    const gateways = list(3, i => ({
+    const gateways = list(scene === "alone" ? 0 : 3, i => ({
       name: `gateway-${i + 1}`, is_gateway: true, grains: { Peer: 101 + 11 * i, PhaseMerge: 2 }, peers: 101,
       phases: 96, sent: 17e5, bandwidth: 2e7,
     }));
