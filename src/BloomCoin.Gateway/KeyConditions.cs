@@ -22,6 +22,9 @@ internal sealed class KeyConditions(
     /// <summary>The timestamp at which the cluster last had a peer; 0 if it never had one.</summary>
     private long _connected;
 
+    /// <summary>The timestamp of the first of the refusals that still count; null if none does.</summary>
+    private long? _refusedSince;
+
     /// <summary>Updates the conditions. Called once a second.</summary>
     public void Beat()
     {
@@ -57,10 +60,13 @@ internal sealed class KeyConditions(
                 + "old: ask them for the output of bloom network export";
         }
 
-        var isRefused = host.LastRefused > _connected && context.Time.GetElapsedTime(host.LastRefused) < RefusalCounts;
-        return isRefused
-            ? $"the other nodes of the private network refuse this one: {remedy}. If the key is already a member, compare the clocks"
-            : null;
+        // A peer that is still starting closes a connection in the same way as one that refuses the key.
+        var last = host.LastRefused;
+        _refusedSince = last > _connected && context.Time.GetElapsedTime(last) < RefusalCounts ? _refusedSince ?? last : null;
+        if (_refusedSince is not { } first || context.Time.GetElapsedTime(first, last) < PeerConditions.MissingTimeout) return null;
+        return "the other nodes of the private network keep closing this node's connections, although its definition lists its key. "
+            + "Check that they have finished starting, compare the clocks, and compare the definitions (bloom network export)"
+            + (keys.RoleOf(key) == KeyRole.Sealer ? "" : $". If theirs lacks the key, {remedy}");
     }
 
     private static string? DescribeWithholding(IReadOnlyList<Hash256> keys) => keys switch

@@ -112,7 +112,7 @@ internal sealed class SessionHost(
     {
         if (session is not { Outbound: true, IsEstablished: false } || cause.Reason != DisconnectReason.RemoteClosed) return cause;
         var detail = "it closed the connection during the handshake: it may be full or have banned this node's address, "
-            + "or its balancer may lead nowhere (ask its operator for bloom status and bloom bans)";
+            + "it may still be starting, or its balancer may lead nowhere (ask its operator for bloom status and bloom bans)";
         if (session.Connection.BytesReceived > 0 || context.Membership.Keys.IsEmpty) return cause with { Detail = detail };
         if (session.Connection.IsEncrypted) Interlocked.Exchange(ref _lastRefused, context.Time.GetTimestamp());
         var key = context.Membership.Credential is { } own ? $"this node's key {own.Key}" : "a key in Bloom:NodeKeyFile";

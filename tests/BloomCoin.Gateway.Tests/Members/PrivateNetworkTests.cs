@@ -169,12 +169,27 @@ public sealed class PrivateNetworkTests : IAsyncLifetime
         var changed = Private with { Members = [Member.Address, Outsider.Address] };
         newcomer.Network.Redefine(changed);
         await _network.Time.RunUntil("it says that it is refused", () =>
-            ConditionOf(newcomer, ConditionKind.NotAdmitted)?.Contains($"refuse this one: {remedy}", StringComparison.Ordinal) == true);
+            ConditionOf(newcomer, ConditionKind.NotAdmitted)?.Contains($"lacks the key, {remedy}", StringComparison.Ordinal) == true);
 
         sealer.Network.Redefine(changed);
         await AwaitPeer(sealer, Outsider);
         await _network.Time.RunUntil("the condition ends", () => ConditionOf(newcomer, ConditionKind.NotAdmitted) is null);
         Assert.Null(ConditionOf(sealer, ConditionKind.NotAdmitted));
+    }
+
+    [Fact]
+    [Trait("Needs", "Time")]
+    public async Task A_listed_sealer_whose_peer_closes_its_connections_waits_half_a_minute_and_asks_for_no_membership()
+    {
+        var other = await _network.Start(Private, Sealers[0]);
+        var start = _network.Time.GetUtcNow();
+        var sealer = await _network.Start(Private with { Changes = [new(2, [Outsider.Address])] }, Outsider, [$"{other.EndPoint}"]);
+
+        var text = await AwaitCondition(sealer, ConditionKind.NotAdmitted);
+
+        Assert.True(_network.Time.GetUtcNow() - start >= PeerConditions.MissingTimeout);
+        Assert.Contains("have finished starting", text, StringComparison.Ordinal);
+        Assert.DoesNotContain("member", text, StringComparison.Ordinal);
     }
 
     private static async Task ExpectDismissal(GatewayCluster node, ScriptedPeer peer) =>
