@@ -15,6 +15,13 @@ internal static partial class FileIdentity
     public static (string Creation, ulong? Number) Of(string file) => (
         IdentifyFile(file), OperatingSystem.IsWindows() ? NumberOnWindows(file) : OperatingSystem.IsMacOS() ? NumberOnMacOS(file) : null);
 
+    /// <summary>Returns the same for a folder, also through a symbolic link. Its number on Windows is left out.</summary>
+    public static string OfFolder(string folder)
+    {
+        var target = Directory.ResolveLinkTarget(folder, returnFinalTarget: true)?.FullName ?? folder;
+        return Invariant($"{IdentifyFile(target)} {(OperatingSystem.IsMacOS() ? NumberOnMacOS(target) : null)}");
+    }
+
     /// <summary>
     /// Prefers the time of the file's creation, which no copy on Linux can keep. A new file often gets the inode of a deleted one, and some
     /// file systems number their inodes anew when they are mounted.

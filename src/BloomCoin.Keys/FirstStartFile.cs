@@ -5,7 +5,10 @@ using static System.FormattableString;
 namespace BloomCoin.Keys;
 
 /// <summary>The file that lets one founder of a new network begin its chain, once (spec/finality 4.5).</summary>
-/// <remarks>The file records its own identity, so that a copy permits nothing, such as one in a backup of the network's folder.</remarks>
+/// <remarks>
+/// The file records its own identity and that of its folder. So neither a copy nor a link in another folder permits anything, such as
+/// one in a backup of the network's folder.
+/// </remarks>
 internal static class FirstStartFile
 {
     /// <summary>Names another folder for the file, because the package's service cannot write beside its definition.</summary>
@@ -60,6 +63,8 @@ internal static class FirstStartFile
     private static string Describe(string path)
     {
         var (creation, number) = FileIdentity.Of(path);
-        return Invariant($"The sealer removes this file when it begins the chain. A copy has no effect.\n{creation} {number}\n");
+        var folder = FileIdentity.OfFolder(Path.GetDirectoryName(Path.GetFullPath(path))!);
+        return "The sealer removes this file when it begins the chain. It has no effect as a copy, or in another folder.\n"
+            + Invariant($"{creation} {number}\n{folder}\n");
     }
 }

@@ -178,8 +178,8 @@ public enum ConditionKind
     SealerNotVoting = 20,
 
     /// <summary>
-    /// This node's sealer neither seals nor votes. It may have forgotten what it has signed, does not begin a new chain, or was paused for
-    /// a duplicate key.
+    /// This node's sealer neither seals nor votes. It may have forgotten what it has signed, is new to its database, does not begin a new
+    /// chain, or was paused for a duplicate key.
     /// </summary>
     /// <remarks>
     /// One of several sealers usually goes on by itself. Before you run <c>bloom lost</c> or <c>bloom resume</c>, read about

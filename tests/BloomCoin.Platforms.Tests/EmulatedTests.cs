@@ -17,6 +17,8 @@ public sealed class EmulatedTests : IAsyncDisposable
         await using var windows = await _network.Start(platforms[1], 1);
         await using var linux = await _network.Start(platforms[2], 2);
 
+        // Without TLS, the sealer under Wine proves no key, so no other sealer can tell that all have answered.
+        await Eventually.Passes(() => _network.Ask(2, "resume", "--yes"));
         var sealers = new HashSet<string>(StringComparer.Ordinal);
         await Eventually.Passes(async () =>
         {

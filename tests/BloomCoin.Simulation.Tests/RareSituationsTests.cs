@@ -1,6 +1,7 @@
 using System.Text;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
+using BloomCoin.Chain.Finality;
 using BloomCoin.Keys;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
@@ -49,7 +50,7 @@ public sealed class RareSituationsTests : IDisposable
         if (hasExport) B.Redefine(NetworkDefinition.Parse(Encoding.UTF8.GetBytes(A.Running!.Parameters.Definition!.ToJson())));
         B.Start();
         Await("B waits at the stop block", () => B.Stored.Final.Hash == stop && B.Running?.Votes.Recovery.Status.NeedsResume == true);
-        B.Running!.Every(TimeSpan.FromSeconds(1), B.Running.Voting.Resume);
+        Resume(B);
 
         Pay(B);
         Await("B has the proof", () => B.Database.State.Amendments.Any(proof => proof.Block == stop));
@@ -102,6 +103,7 @@ public sealed class RareSituationsTests : IDisposable
         C.Stop();
 
         A.Start();
+        Resume(B);
         AwaitFinal(payment, A, B);
         C.Start();
         Await("C votes", () => C.Running?.Writer.End.IsSealingHeld == false);
@@ -133,6 +135,8 @@ public sealed class RareSituationsTests : IDisposable
     {
         Create(sealers: 3, others: 1, Shape.Star);
         (Hub.NodeKey, Hub.Seals) = (null, false);
+        Resume(B);
+        Await("a new final block ends the wait of C", () => C.Database.State.FinalHeight > 0 && C.Stored.Wait is null);
         Pay(A, B, C);
         var height = A.Database.State.FinalHeight;
 
@@ -220,6 +224,19 @@ public sealed class RareSituationsTests : IDisposable
         node.Crash(TimeSpan.Zero);
         node.Database.Replace(backup with { IsRestored = true });
         Await($"{node.Name} waits", () => node.Stored.Wait is not null);
+    }
+
+    /// <summary>Repeats <c>bloom lost</c> for each awaited node and <c>bloom resume</c>, until the sealer votes.</summary>
+    private void Resume(Machine node)
+    {
+        Await($"{node.Name} runs", () => node.Running is not null);
+        var silo = node.Running!;
+        silo.Every(TimeSpan.FromSeconds(1), async () =>
+        {
+            foreach (var entry in silo.Votes.Recovery.Status.Awaited) await silo.Voting.DeclareLost(entry);
+            await silo.Voting.Resume();
+        });
+        Await($"{node.Name} votes", () => silo.Votes.Recovery.Status.Standing == Standing.Votes);
     }
 
     private void AssertWaits(Transaction payment)

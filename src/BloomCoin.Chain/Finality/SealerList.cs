@@ -48,6 +48,9 @@ public sealed class SealerList
     /// <summary>How many sealers may lie, or have their key stolen, without breaking finality.</summary>
     public int MayLie => (2 * Quorum) - _sealers.Length - 1;
 
+    /// <summary>Whether there are several sealers, and a single one that forgets its votes can break finality.</summary>
+    internal bool ToleratesOnlyCrashes => _sealers.Length > 1 && MayLie == 0;
+
     /// <summary>Returns the list at a height; null if blocks get no votes there.</summary>
     public static SealerList? At(NetworkDefinition network, int height) => SealerSchedule.Of(network).At(height);
 

@@ -58,12 +58,18 @@ internal sealed record VoteMemory(SealerWait? Wait, SealerWait? Suspended, bool 
         return Begin(new SealerWait(cause, now) { IsKeyNew = true });
     }
 
-    /// <summary>Handles the permission of the only founder to begin the chain on its empty store.</summary>
+    /// <summary>Handles the permission of one founder to begin the chain on its empty store.</summary>
     public VoteMemory PermitFirstStart() => Wait?.Cause == WaitCause.NewKey ? this with { Wait = Wait with { IsFirstStart = true } } : this;
 
     /// <summary>Handles a key that a new list makes the only sealer. It may have begun that term on another store already.</summary>
     public VoteMemory BecomeOnlySealer(DateTimeOffset now) =>
         Wait is null ? Begin(new SealerWait(WaitCause.UsedKey, now) { IsKeyNew = true }) : this;
+
+    /// <summary>Handles a key that comes into a list that <see cref="SealerList.ToleratesOnlyCrashes"/>.</summary>
+    /// <remarks>The store may be an emptied one, whose peers lack the votes that the key has cast in that list.</remarks>
+    /// <param name="started">The time since which the key has been at this writer.</param>
+    public VoteMemory JoinList(DateTimeOffset started) =>
+        Wait is null ? Begin(new SealerWait(WaitCause.NewKey, started) { IsKeyNew = true }) : this;
 
     /// <summary>Handles a store that has lost writes or has moved, and a key that another node has too.</summary>
     /// <remarks>A node cannot tell whether its twin has stopped or is only cut off, so no other cause replaces that pause.</remarks>
@@ -102,8 +108,11 @@ internal sealed record VoteMemory(SealerWait? Wait, SealerWait? Suspended, bool 
         if (Standing == Standing.Tries)
         {
             if (found.Contact == PeerContact.Trying && !isLong) return this;
-            if (!found.WasKeyUsed) return End(found, isPartial: !found.IsInCharge);
-            return (this with { Wait = wait with { Cause = WaitCause.UsedKey } }).Learn(found, now);
+            if (found.WasKeyUsed) return (this with { Wait = wait with { Cause = WaitCause.UsedKey } }).Learn(found, now);
+
+            // Finding no vote proves nothing while the one sealer is absent that shares a quorum with the key.
+            var isUnused = !found.LacksSealers || wait.IsFirstStart || found.FinalWithoutKey > wait.NewAfter;
+            return isUnused ? End(found, isPartial: !found.IsInCharge) : this;
         }
 
         // A backup does not know the nodes that came later. They get the time to dial this one.
@@ -112,7 +121,8 @@ internal sealed record VoteMemory(SealerWait? Wait, SealerWait? Suspended, bool 
             return End(found, isPartial: found.Goal == WaitGoal.Chains);
 
         // The next final block may need a key that has just become a sealer, and its store is no worse than an empty one.
-        var isFirstTerm = wait.IsKeyNew && found is { IsInCharge: true, WasSealer: false, WasKeyUsed: false, HasChainsOfPeers: true };
+        var isFirstTerm = wait.IsKeyNew
+            && found is { IsInCharge: true, WasSealer: false, WasKeyUsed: false, HasChainsOfPeers: true, LacksSealers: false };
         return isFirstTerm ? End(found, isPartial: true) : this;
     }
 
@@ -177,6 +187,9 @@ internal sealed record Findings
 
     /// <summary>Whether a configured peer has neither answered nor been declared lost, or no gateway names those peers.</summary>
     public bool LacksConfiguredPeers { get; init; }
+
+    /// <summary>Whether the key's list <see cref="SealerList.ToleratesOnlyCrashes"/>, and another sealer has not answered.</summary>
+    public bool LacksSealers { get; init; }
 
     /// <summary>Whether the node knows of blocks that it has not got.</summary>
     public bool LacksBlocks { get; init; }

@@ -39,7 +39,7 @@ internal sealed class KnownNodesReport(FinalityState state, PeerNews news)
     /// <summary>Returns the recorded nodes, and the configured peers and seeds at which none of them is.</summary>
     public KnownNodeList List(RecoveryStatus recovery, DateTimeOffset now)
     {
-        var awaited = recovery.Standing == Standing.Waits ? recovery.Awaited : [];
+        var awaited = state.Wait is not null ? recovery.Awaited : [];
         var lost = state.Lost?.Identities ?? [];
         var recorded = _known.Select(node => Describe(ListedNode.LabelOf(node, _known), node.Identity, IsConnected(node)) with
         {

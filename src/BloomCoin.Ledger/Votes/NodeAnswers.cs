@@ -1,4 +1,5 @@
 using BloomCoin.Abstractions;
+using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
 
 namespace BloomCoin.Ledger.Votes;
@@ -14,6 +15,10 @@ internal sealed class NodeAnswers(PeerNews news, int tipHeight, IReadOnlyList<Kn
         [.. news.Nodes.Where(peer => peer is { IsExamined: true, IsIdPending: false } && peer.FinalHeight <= tipHeight)];
 
     public bool Include(string address) => _answers.Exists(peer => peer.Addresses.Contains(address));
+
+    /// <summary>Returns whether a node with a key has answered, and has no final block above a height.</summary>
+    public bool Include(Hash256 key, int finalHeight) =>
+        key.ToString() is var name && _answers.Exists(peer => peer.Name == name && peer.FinalHeight <= finalHeight);
 
     public bool Include(KnownNode node) => node switch
     {

@@ -32,6 +32,9 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
     /// <summary>What the first step has found, for its repetitions; null before it.</summary>
     private bool? _isFirstStart;
 
+    /// <summary>Whether the key could seal the next block in the last stored step; null before the first.</summary>
+    private bool? _wasInCharge;
+
     /// <summary>The result of the last stored step. May be read on any thread.</summary>
     public RecoveryStatus Status => _status;
 
@@ -73,7 +76,7 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
         var (awaited, isRepeated) = (Status.Nodes, Lost?.Words.Contains(word) == true);
         var labelled = awaited.Where(node => node.Label == word || node.HasId(word)).ToList();
         var named = labelled.Count > 0 || isRepeated ? labelled : [.. awaited.Where(node => node.Aliases.Contains(word))];
-        if (Status.Standing != Standing.Waits || named is not [var only]) return isRepeated;
+        if (voter.State.Wait is null || named is not [var only]) return isRepeated;
         Declare(word, only.HasId(word) ? [only.Record!.Identity] : only.Identities);
         return true;
     }
@@ -84,7 +87,7 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
     {
         var absent = Status.Nodes.Where(node => !node.IsConnected).Select(node => node.Record).OfType<KnownNode>()
             .Where(node => node.Address is null && (node.Host ?? node.Name) == host).ToList();
-        if (Status.Standing == Standing.Waits && absent.Count > 0) Declare(host, absent.Select(node => node.Identity));
+        if (voter.State.Wait is not null && absent.Count > 0) Declare(host, absent.Select(node => node.Identity));
         return Lost?.Words.Contains(host) == true;
     }
 
@@ -115,6 +118,12 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
         // Any start uses the permission up, because a founder whose store has the chain must not keep it for an empty one.
         if (IsFounder(network) && ((!_hasStarted && (_isFirstStart ??= consumeFirstStart())) || _isPermitted) && tree.Tip.Height == 0)
             memory = memory.PermitFirstStart();
+        var lists = InCharge(network, state, tree.Tip);
+        var isInCharge = key is { } own
+            && (lists.Count > 0 ? lists.Any(list => list.Contains(own)) : network.SealersAt(tree.Tip.Height + 1).Contains(own));
+        if (isInCharge && _wasInCharge == false && !HasVoted(state) && !WasSealer(network, state)
+            && lists.Any(list => list.ToleratesOnlyCrashes && list.Contains(key!.Value)))
+            memory = memory.JoinList(_started);
         if (_doubt is { } cause && state.Key is not null) memory = memory.Suspect(cause, isKeyNew, now);
         if (_hasSeenOwnBlock) memory = memory.SeeOwnSignature(now);
         if (_isResumed && key is not null && !AwaitsChain(network, memory.Wait, tree.Tip.Height)) memory = memory.Resume();
@@ -125,7 +134,7 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
             memory = memory.Learn(found, now);
         }
 
-        return new Assessment(With(state, memory), memory, MayVote: key is not null && memory.Standing == Standing.Votes);
+        return new Assessment(With(state, memory), memory, MayVote: key is not null && memory.Standing == Standing.Votes, isInCharge);
     }
 
     /// <summary>Adds to a decided step what it means for the wait, and whom a later writer must ask.</summary>
@@ -154,15 +163,19 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
     {
         var (state, standing) = (step.State, step.Memory.Standing);
         (_hasStarted, _hasTriedNodes, _doubt, _hasSeenOwnBlock, _isResumed) = (true, step.Memory.HasTriedNodes, null, false, false);
-        (_declared, _isPermitted) = (null, false);
+        (_declared, _isPermitted, _wasInCharge) = (null, false, step.IsInCharge);
         Nodes.Apply();
 
-        var isHeld = key is { } own && standing is Standing.Tries or Standing.Waits && state.IsSealer(network, own);
-        var awaited = isHeld ? Ask(network, state, tip.Height, news).ListAwaited() : [];
+        var witnesses = key is { } own && standing != Standing.Votes && state.IsSealer(network, own)
+            ? Ask(network, state, tip.Height, news) : null;
+        var (awaited, isHeld) = (witnesses?.ListAwaited() ?? [], witnesses is not null && standing != Standing.Paused);
         var awaitsChain = AwaitsChain(network, state.Wait, tip.Height);
-        var mayLackBlocks = isHeld && (standing == Standing.Waits || awaited.Count > 0 || awaitsChain);
+        var unheard = isHeld && !awaitsChain && state.Wait is { Cause: WaitCause.NewKey, IsFirstStart: false }
+            ? witnesses!.ListUnheardSealers(InCharge(network, state, tip)) : [];
+        var mayLackBlocks = isHeld && (standing == Standing.Waits || awaited.Count + unheard.Count > 0 || awaitsChain);
         _status = new RecoveryStatus(standing, awaited, mayLackBlocks)
         {
+            UnheardSealers = unheard,
             AwaitsChain = awaitsChain,
             NeedsResume = (awaitsChain && network.Sealers.Count == 1)
                 || (standing == Standing.Waits && !state.Wait!.IsAfterStop && FindGoal(network, state, tip) == WaitGoal.Operator),
@@ -189,6 +202,9 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
     private static Witnesses Ask(NetworkDefinition network, FinalityState state, int tipHeight, PeerNews news) =>
         new(network, state, tipHeight, news, (state.Lost?.Identities ?? []).ToHashSet());
 
+    private static IReadOnlyList<SealerList> InCharge(NetworkDefinition network, FinalityState state, BlockId tip) =>
+        state.ScopeAt(tip).InCharge(network, tip.Height + 1);
+
     private static bool HasVoted(FinalityState state) => state is not { OwnPrepare: null, OwnCommit: null };
 
     /// <summary>Returns the list that has committed the final block. The state lacks it after an amendment.</summary>
@@ -207,11 +223,11 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
         tipHeight == 0 && IsFounder(network) && wait is { IsFirstStart: false, IsAfterStop: false };
 
     private WaitGoal? FindGoal(NetworkDefinition network, FinalityState state, BlockId tip) =>
-        key is { } own ? SealerWait.GetGoal(own, state.ScopeAt(tip).InCharge(network, tip.Height + 1)) : null;
+        key is { } own ? SealerWait.GetGoal(own, InCharge(network, state, tip)) : null;
 
     private async Task<Findings> Examine(NetworkDefinition network, FinalityState state, IBlockTree tree, PeerNews news)
     {
-        var (own, lists) = (key!.Value, state.ScopeAt(tree.Tip).InCharge(network, tree.Tip.Height + 1));
+        var (own, lists) = (key!.Value, InCharge(network, state, tree.Tip));
         var witnesses = Ask(network, state, tree.Tip.Height, news);
 
         // A block with a quorum that the node lacks is in a chain that it has not got, whoever has answered.
@@ -229,6 +245,7 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
             HasTriedLongEnough = news.HasTriedLongEnough,
             WasStoppedLong = (time.GetUtcNow() - state.RanAt)?.Duration() > SealerWait.LongestQuickStop,
             LacksConfiguredPeers = news.LacksGateway || witnesses.SilentConfiguredPeers.Any(),
+            LacksSealers = witnesses.ListUnheardSealers(lists).Count > 0,
             LacksBlocks = !hasBlocks,
             AwaitsChain = AwaitsChain(network, state.Wait, tree.Tip.Height),
             IsKeyConnected = network.HasVotes && news.IsConnected(own),
@@ -264,11 +281,12 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
 /// <param name="State">The state, whose wait is that of the memory.</param>
 /// <param name="Memory">The memory.</param>
 /// <param name="MayVote">Whether the sealer may vote in the step.</param>
-internal sealed record Assessment(FinalityState State, VoteMemory Memory, bool MayVote);
+/// <param name="IsInCharge">Whether the key is among the sealers of the next block.</param>
+internal sealed record Assessment(FinalityState State, VoteMemory Memory, bool MayVote, bool IsInCharge);
 
 /// <summary>Where a sealer stands, for its miner and its operator.</summary>
 /// <param name="Standing">The state of its <see cref="VoteMemory"/>.</param>
-/// <param name="Nodes">The nodes whose chains it lacks while it tries or waits.</param>
+/// <param name="Nodes">The nodes whose chains it lacks while it does not vote.</param>
 /// <param name="MayLackBlocks">Whether the node knows that others may have later final blocks.</param>
 internal sealed record RecoveryStatus(Standing Standing, IReadOnlyList<ListedNode> Nodes, bool MayLackBlocks)
 {
@@ -280,6 +298,9 @@ internal sealed record RecoveryStatus(Standing Standing, IReadOnlyList<ListedNod
 
     /// <summary>The labels of <see cref="Nodes"/>.</summary>
     public IReadOnlyList<string> Awaited => [.. Nodes.Select(node => node.Label)];
+
+    /// <summary>The other sealers without whose answers a key that is new to the store does not count as unused.</summary>
+    public IReadOnlyList<Hash256> UnheardSealers { get; init; } = [];
 
     /// <inheritdoc cref="Findings.AwaitsChain"/>
     public bool AwaitsChain { get; init; }
@@ -298,5 +319,6 @@ internal sealed record RecoveryStatus(Standing Standing, IReadOnlyList<ListedNod
 
     /// <summary>Returns whether the sealer is in the part of each start that ends by itself, as after a silo has failed.</summary>
     /// <param name="uptime">The time since the chain's writer has started.</param>
-    public bool IsStarting(TimeSpan uptime) => Standing == Standing.Tries && !AwaitsChain && (uptime < LongestStart || IsCatchingUp);
+    public bool IsStarting(TimeSpan uptime) => Standing == Standing.Tries && !AwaitsChain
+        && (IsCatchingUp || (uptime < LongestStart && !(UnheardSealers.Count > 0 && HasHeardRunningNodes)));
 }

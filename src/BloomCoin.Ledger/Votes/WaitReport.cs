@@ -16,6 +16,8 @@ internal sealed class WaitReport(NetworkDefinition network, FinalityState state,
 
     private const string Risk = "can revert final payments that exist only on";
 
+    private const string DeclareFirst = "Before bloom resume, each such node must answer, or be declared lost with bloom lost";
+
     /// <summary>The date of the final block; null if the store has not returned that block.</summary>
     public required DateTimeOffset? FinalTime { get; init; }
 
@@ -36,7 +38,8 @@ internal sealed class WaitReport(NetworkDefinition network, FinalityState state,
         if (recovery.Standing == Standing.Paused)
         {
             return $"{sealer} neither seals nor votes, because a node that had started earlier was connected with the same key. Stop this "
-                + "node. To keep this node instead, stop the other node permanently, and then run bloom resume here";
+                + "node. To keep this node instead, stop the other node permanently, and then run bloom resume here"
+                + (recovery.Nodes.Count > 0 ? $". {DescribeSilent()}{DeclareFirst}" : "");
         }
 
         if (recovery.IsKeyConnected)
@@ -47,6 +50,7 @@ internal sealed class WaitReport(NetworkDefinition network, FinalityState state,
         if (recovery.Standing == Standing.Tries || state.Wait is not { } wait)
         {
             return recovery.IsStarting(uptime) ? null
+                : recovery.UnheardSealers.Count > 0 ? $"{sealer} {DescribeNewKey()}"
                 : $"{sealer} {(state.Wait is null ? "has started" : "is new to this database")}, and waits until the node has tried its "
                     + "peers and seeds and has their blocks. Check that a gateway runs";
         }
@@ -70,22 +74,36 @@ internal sealed class WaitReport(NetworkDefinition network, FinalityState state,
         };
     }
 
+    private static string Name(IReadOnlyList<Hash256> sealers) => string.Join(", ", sealers.Take(MostNamed).Select(Stall.Short))
+        + (sealers.Count > MostNamed ? $" and {sealers.Count - MostNamed} more" : "");
+
     private string DescribeEmptyStore()
     {
-        var hasOthers = network.Sealers.Count > 1;
-        var ifNew = hasOthers
-            ? "If the network is new, block 1 comes from the one sealer that gets its file first-start-*. If no sealer can reach that "
-                + "file, run bloom network begin where you have created the network. "
-            : "If the network is new, run bloom network begin where you have created it. ";
+        var (hasOthers, mayBeNew) = (network.Sealers.Count > 1, recovery.Standing == Standing.Tries);
+        if (hasOthers && mayBeNew)
+        {
+            return "waits for block 1 from another node. If the network is new, start the first sealer, which has the file first-start-*. "
+                + $"If no sealer can reach that file, run bloom network begin where you have created the network. {DescribeSilent()}"
+                + "If the network has run before, this database is empty, and the sealer does not begin a new chain: check the data "
+                + "folder or the connection string, or connect the node to one that has the chain";
+        }
+
         return (hasOthers ? "waits for block 1 from another node. It " : "")
             + $"does not begin a new chain, because its database has no block and {network.Name} may have begun elsewhere. "
             + $"A new chain would lose every payment since {Stall.Format(DateTimeOffset.FromUnixTimeSeconds(network.GenesisTime))}. "
             + DescribeSilent()
             + "Check the data folder or the connection string, restore a backup, or connect the node to one that has the chain, with "
             + "that node's file (bloom network export). "
-            + (recovery.Standing == Standing.Tries ? ifNew : "")
+            + (mayBeNew ? "If the network is new, run bloom network begin where you have created it. " : "")
             + "If none of these is possible, create a new network";
     }
+
+    private string DescribeNewKey() =>
+        "is new to this database, as at its first start. It votes once all other sealers have answered, or a new block has become final "
+        + $"without it. Start these sealers, and connect this node to them: {Name(recovery.UnheardSealers)}. {DescribeSilent()}"
+        + "If the key has never voted, with any database, it can safely go on without them: "
+        + (recovery.Nodes.Count > 0 ? "name the nodes without an answer with bloom lost, and then " : "")
+        + "run bloom resume. With a key that has voted, that can revert final payments";
 
     private string DescribeLongStop() =>
         "was stopped for over a minute, and cannot rule out a rollback of its disk. It neither seals nor votes until its configured "
@@ -99,17 +117,15 @@ internal sealed class WaitReport(NetworkDefinition network, FinalityState state,
             : recovery is { HasTriedLongEnough: true, IsCatchingUp: false } ? "No node that it knows is missing. "
             : "Nodes may still be connecting. ")
         + "Start all other nodes, also those that this database has never met, and connect them. No other node may have the key. "
-        + "Then run bloom resume";
+        + (recovery.Nodes.Count > 0 ? "If one is lost for good, name it with bloom lost. " : "") + "Then run bloom resume";
 
     private string DescribeSilent() => recovery.Nodes.Count > 0 ? $"No answer from: {KnownNodesReport.Name(recovery.Nodes)}. " : "";
 
     private string DescribeFinalBlock(SealerWait wait, IReadOnlyList<SealerList> lists)
     {
         var absent = lists.SelectMany(list => list.Sealers).Distinct().Where(other => !IsRunning(other)).ToList();
-        var names = string.Join(", ", absent.Take(MostNamed).Select(Stall.Short))
-            + (absent.Count > MostNamed ? $" and {absent.Count - MostNamed} more" : "");
         return $"a block that is dated after {Stall.Format(wait.NewAfter)} has become final without it. "
-            + (absent.Count > 0 ? $"Start the other sealers, and connect this node to them: {names}. " : "")
+            + (absent.Count > 0 ? $"Start the other sealers, and connect this node to them: {Name(absent)}. " : "")
             + $"If too many of the other sealers are lost, or were restored too, run bloom resume, which {Risk} unreachable nodes";
     }
 

@@ -60,6 +60,14 @@ internal sealed class Witnesses(NetworkDefinition network, FinalityState state, 
         ];
     }
 
+    /// <summary>Returns the sealers whose answers must show that the key is unused, and that have not answered.</summary>
+    /// <remarks>The votes of a sealer's final block count too, so the node must have reached that block as its own final one.</remarks>
+    public IReadOnlyList<Hash256> ListUnheardSealers(IReadOnlyList<SealerList> inCharge) =>
+    [
+        .. inCharge.Where(list => list.ToleratesOnlyCrashes && list.Contains(state.Key!.Value)).SelectMany(list => list.Sealers).Distinct()
+            .Where(key => key != state.Key && !_answers.Include(key, state.Final.Height)),
+    ];
+
     /// <summary>Returns whether a sealer's key is now on another node. Among several sealers, each remembers for the others.</summary>
     private bool HasHandedOver(KnownNode node) => !IsOnlySealer && node.Key is { } key
         && (key == state.Key || (OtherSealers.Contains(key) && news.IsConnected(key)));

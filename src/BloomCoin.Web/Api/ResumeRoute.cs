@@ -21,6 +21,7 @@ internal static class ResumeRoute
             .WithName("resumeSealer").WithSummary("Ends the wait of a sealer that may have forgotten its votes").WithTags("Chain")
             .WithDescription("If the sealer has forgotten votes, final blocks can be undone. "
                 + "An only sealer needs this route after a restore. Others need it only when too many were restored or are lost. "
+                + "The node refuses while a known node has neither answered nor been declared lost. "
                 + "A sealer of the first list refuses while its database has no block. " + Hold)
             .WithRequestTimeout(2 * LongestHold)
             .ProducesProblem(StatusCodes.Status404NotFound);
@@ -58,10 +59,22 @@ internal static class ResumeRoute
         [FromServices] ISealerClient sealer, HttpContext context, CancellationToken cancellation)
     {
         var isResumed = false;
-        var isDecided = await Decide(
-            async () => (isResumed = await sealer.Resume(cancellation)) || !(await sealer.ListKnownNodes(cancellation)).IsSealerWaiting,
-            cancellation);
+        string[] awaited = [];
+        var isDecided = await Decide(async () =>
+        {
+            isResumed = await sealer.Resume(cancellation);
+            if (isResumed || await sealer.ListKnownNodes(cancellation) is not { IsSealerWaiting: true } known) return true;
+            awaited = known.IsTooEarly ? [] : [.. known.Nodes.Where(node => node.IsAwaited).Select(node => node.Name)];
+            return awaited.Length > 0;
+        }, cancellation);
         if (!isDecided) return TooEarly(context);
+        if (awaited.Length > 0)
+        {
+            return Problem.Missing("nothing has changed, because these nodes may have later final payments, and have not answered: "
+                + $"{string.Join(", ", awaited)}. Start them, and connect them to this node. To give up a node and the payments that only "
+                + $"that node has, run bloom lost {awaited[0]}, and then bloom resume again");
+        }
+
         return isResumed || (await sealer.FindFirstStart(cancellation)).State is not (FirstStartState.Waiting or FirstStartState.NeedsChain)
             ? TypedResults.Ok(new ResumedFacts(isResumed))
             : Problem.Missing("the sealer has no block, and on a second chain spent coins could be spent again. Restore a backup, "

@@ -34,7 +34,7 @@ internal sealed class Deployment : IAsyncDisposable
         int? quorum = plan.HasVotes ? NetworkDefinition.SmallestQuorum(plan.Sealers) : null;
         Payers = new Payers(_keys, TimeProvider.System.GetUtcNow(), plan.BlockTime, quorum, plan.MinBlockTimeMs);
         File.WriteAllText(NetworkFile, Payers.Network.Definition!.ToJson());
-        FirstStartFile.Create(_folder.FullName, Payers.Network.GenesisHash);
+        if (plan.Baseline is null) FirstStartFile.Create(_folder.FullName, Payers.Network.GenesisHash);
     }
 
     public Payers Payers { get; }
@@ -146,6 +146,7 @@ internal sealed class Deployment : IAsyncDisposable
         try
         {
             await addProcesses(all);
+            if (plan.Baseline is not null) await all.PermitFirstStart();
             return all;
         }
         catch
@@ -154,6 +155,14 @@ internal sealed class Deployment : IAsyncDisposable
             throw;
         }
     }
+
+    /// <summary>Does what <c>bloom network begin</c> does, because an earlier release cannot read the file of the first start.</summary>
+    private Task PermitFirstStart() => Eventually.True("the chain has begun", async () =>
+    {
+        var facts = (await Http.GetFromJsonAsync(Nodes[0].Api("first-start"), ApiJson.Default.FirstStartFacts))!;
+        if (facts.Waiting) (await Http.PostAsync(Nodes[0].Api($"first-start/{facts.Genesis}?id={facts.NodeId}"), null)).Dispose();
+        return facts.Begun;
+    });
 
     /// <summary>Starts sealers that each dial all before them; with a delay, only through links.</summary>
     private async Task<List<NodeUnderTest>> AddSealers(PrivateKey[] keys, TimeSpan? delay, string[] settings)

@@ -45,6 +45,11 @@ public sealed class VoteMemoryTests
         ["all answer at once"] = Learn(new() { Contact = PeerContact.Complete, Goal = WaitGoal.Chains }),
         ["all chains"] = Learn(OfSealer with { Goal = WaitGoal.Chains, FinalWithoutKey = null }),
         ["chains, no quorum"] = Learn(OfSealer with { FinalWithoutKey = null }),
+        ["a sealer is absent"] = Learn(Everything with { LacksSealers = true, FinalWithoutKey = Before + SealerWait.ClockMargin }),
+        ["absent, new block"] = Learn(Everything with { LacksSealers = true }),
+        ["absent, permitted"] = memory =>
+            memory.PermitFirstStart().Learn(OfSealer with { LacksSealers = true, FinalWithoutKey = null }, Now),
+        ["joins a list"] = memory => memory.JoinList(Now),
         ["key was used"] = Learn(OfSealer with { FinalWithoutKey = null, WasKeyUsed = true }),
         ["old final block"] = Learn(new() { FinalWithoutKey = Before + SealerWait.ClockMargin }),
         ["new final block"] = Learn(new() { FinalWithoutKey = Before.AddSeconds(16) }),
@@ -73,6 +78,10 @@ public sealed class VoteMemoryTests
     [InlineData("all answer at once ", "Votes          ", "Votes          ", "Votes          ", "Waits Restored ", "Paused")]
     [InlineData("all chains         ", "Votes          ", "Votes          ", "Votes          ", "Votes          ", "Paused")]
     [InlineData("chains, no quorum  ", "Votes          ", "Votes          ", "Votes          ", "Waits Restored ", "Paused")]
+    [InlineData("a sealer is absent ", "Votes          ", "Votes          ", "Tries NewKey   ", "Waits Restored ", "Paused")]
+    [InlineData("absent, new block  ", "Votes          ", "Votes          ", "Votes          ", "Votes          ", "Paused")]
+    [InlineData("absent, permitted  ", "Votes          ", "Votes          ", "Votes          ", "Waits Restored ", "Paused")]
+    [InlineData("joins a list       ", "Tries NewKey!  ", "Tries NewKey!  ", "Tries NewKey   ", "Waits Restored ", "Paused")]
     [InlineData("key was used       ", "Votes          ", "Votes          ", "Waits UsedKey  ", "Waits Restored ", "Paused")]
     [InlineData("old final block    ", "Votes          ", "Tries          ", "Tries NewKey   ", "Waits Restored ", "Paused")]
     [InlineData("new final block    ", "Votes          ", "Tries          ", "Tries NewKey   ", "Votes          ", "Paused")]

@@ -22,6 +22,16 @@ public sealed class FirstStartFileTests : IDisposable
         Assert.Empty(Directory.GetFiles(_folder));
     }
 
+    [Fact, NeedsLinux("symbolic links without a privilege")]
+    public void A_link_to_the_folder_and_a_new_name_of_the_folder_keep_the_permission()
+    {
+        var inner = Directory.CreateDirectory(Path.Combine(_folder, "new")).FullName;
+        FirstStartFile.Create(inner, Genesis);
+        Directory.Move(inner, $"{inner}-moved");
+
+        Assert.True(FirstStartFile.TryConsume(Directory.CreateSymbolicLink(inner, $"{inner}-moved").FullName, Genesis, Now));
+    }
+
     [Fact]
     public void An_old_file_permits_nothing() => Assert.False(FirstStartFile.TryConsume(_folder, Genesis, Now + FirstStartFile.Lifetime));
 }

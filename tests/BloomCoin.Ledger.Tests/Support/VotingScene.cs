@@ -189,6 +189,10 @@ internal sealed class VotingScene : IReplicaHost, IAsyncDisposable
         HasHeardRunningNodes = true,
     });
 
+    /// <summary>Reports that the node has the chains of the nodes with some keys, and of no others.</summary>
+    public Task MeetSealers(string letters) =>
+        Meet(PeerContact.Complete, new PeerNews { Nodes = Connected.Named([.. Keys(letters).Select(key => $"{key}")]) });
+
     public Task Redefine(params SealerChange[] changes)
     {
         Network.Redefine(Network.Definition! with { Changes = changes });

@@ -261,7 +261,7 @@ public sealed class AmendingTests
         await node.Commit(stop, "bc");
         Assert.True(node.Writer.End.IsSealingHeld);
 
-        await node.Meet(PeerContact.Complete);
+        await node.MeetSealers("bd");
         Assert.False(node.Writer.End.IsSealingHeld);
     }
 
@@ -276,7 +276,7 @@ public sealed class AmendingTests
         await node.Restart(key);
         await node.Meet(PeerContact.Trying);
 
-        await node.Meet(PeerContact.Complete, new PeerNews { Nodes = Connected.Named("hub") });
+        await node.MeetSealers("abd".Replace($"{key}", "", StringComparison.Ordinal));
 
         Assert.Equal(waits, node.Writer.End.IsSealingHeld);
     }

@@ -46,10 +46,10 @@ public sealed class ForgettingTests
         await node.Meet(PeerContact.Complete);
         Assert.False(await node.Voting.Resume());
         Assert.True(node.Writer.End is { IsSealingHeld: true, MayLackBlocks: true, NeedsResume: false });
-        Assert.Matches("waits for block 1 .* bloom network begin.* new network$", await node.Read(ConditionKind.SealerWaits));
+        Assert.Matches("waits for block 1 .* start the first sealer.* bloom network begin", await node.Read(ConditionKind.SealerWaits));
 
         await node.Add(node.Genesis, "b");
-        await node.Meet(PeerContact.Complete);
+        await node.MeetSealers("bc");
 
         Assert.False(node.Writer.End.IsSealingHeld);
     }
@@ -104,7 +104,7 @@ public sealed class ForgettingTests
         Assert.True(node.Writer.End.IsSealingHeld);
         Assert.Empty(node.OwnVotes);
 
-        await node.Meet(PeerContact.Partial);
+        await node.MeetSealers("bc");
         Assert.Equal((waits, waits), (node.Writer.End.IsSealingHeld, !node.OwnVotes.Any()));
     }
 
@@ -383,6 +383,9 @@ public sealed class ForgettingTests
 
         await node.Restart(key);
         await Hear(node, new PeerNews { Nodes = Connected.Named("hub") });
+        Assert.Empty(node.OwnVotes);
+
+        await node.MeetSealers(key == 'a' ? "bc" : "ac");
 
         Assert.Equal(waits, !node.OwnVotes.Any());
     }
@@ -409,7 +412,10 @@ public sealed class ForgettingTests
         node.Time.Advance(TimeSpan.FromMinutes(2));
         var blocks = await node.Add(node.Genesis, "bc");
         await node.Commit(blocks[0], "bc");
-        await Hear(node, PeerNews.None);
+        await node.Meet(PeerContact.Partial, new PeerNews { Dialled = [new("twin:8333", null)] });
+        Assert.Contains("No answer from: twin:8333. Before bloom resume", await node.Read(ConditionKind.SealerWaits));
+        Assert.False(await node.Voting.Resume());
+        Assert.True((await node.Voting.DeclareLost("twin:8333")).IsLost);
         Assert.Empty(node.OwnVotes);
 
         Assert.True(await node.Voting.Resume());

@@ -15,6 +15,7 @@ public sealed class HandoverTests
         await using var node = await VotingScene.Start("bcd");
         await node.Redefine(new SealerChange(2, node.Keys("aef")));
         var blocks = await node.Add(node.Genesis, "be");
+        await node.MeetSealers("ef");
         await node.Prepare(blocks[1], "efb");
         Assert.Equal([(Prepare, blocks[1].Hash)], node.OwnVotes);
 
@@ -52,6 +53,7 @@ public sealed class HandoverTests
         var blocks = await node.Add(node.Genesis, "bc");
         await node.Prepare(blocks[1], "bc");
         await node.Redefine(new SealerChange(2, node.Keys("ace")));
+        await node.MeetSealers("ce");
 
         Assert.Equal(blocks[1].Hash, node.State.Anchor.Hash);
         Assert.Equal([(Prepare, blocks[1].Hash)], node.OwnVotes);

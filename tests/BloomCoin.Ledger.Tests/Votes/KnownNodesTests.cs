@@ -136,8 +136,10 @@ public sealed class KnownNodesTests : IAsyncLifetime
         await _node.Restart();
         await Hear(Peer('2'));
         Assert.Equal([First], Awaited);
+        Assert.False(await _node.Voting.Resume());
 
-        await _node.Voting.Resume();
+        await _node.Voting.DeclareLost(First);
+        Assert.True(await _node.Voting.Resume());
         Assert.Equal([Second], Listed.Select(node => node.Name));
     }
 

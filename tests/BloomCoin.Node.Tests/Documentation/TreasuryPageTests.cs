@@ -5,6 +5,8 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using BloomCoin.Abstractions;
 using BloomCoin.Api;
+using BloomCoin.Chain;
+using BloomCoin.Keys;
 using BloomCoin.Node.Hosting;
 using BloomCoin.Node.Tests.Processes;
 using Microsoft.Extensions.Configuration;
@@ -111,8 +113,9 @@ public sealed partial class TreasuryPageTests : IAsyncDisposable
         await Follow(_page["Create the network"]);
 
         // The package's bloom leaves this file where the node of the same server finds it.
-        var firstStart = Assert.Single(_folder.GetFiles("euro/first-start-*"));
-        firstStart.MoveTo(Path.Combine(_folder.CreateSubdirectory("etc").FullName, firstStart.Name));
+        Assert.Single(_folder.GetFiles("euro/first-start-*")).Delete();
+        var network = NetworkName.Read(Path.Combine(_folder.FullName, "euro", "network.json")).Parameters!;
+        FirstStartFile.Create(_folder.CreateSubdirectory("etc").FullName, network.GenesisHash);
         Assert.Equal(["network.json"], _folder.GetFiles("euro/*").Select(file => file.Name));
         File.Copy(Path.Combine(_folder.FullName, "euro", "network.json"), NodesDefinition);
         for (var number = 1; number <= Sealers; number++) await Start(number);

@@ -78,7 +78,7 @@ public sealed class EmptyStoreTests(PostgreSqlServer server)
         using NodeStore first = NodeStore.Sqlite(), second = NodeStore.Sqlite(), third = NodeStore.Sqlite();
         NodeStore[] empty = [first, second, third];
         foreach (var node in network.All) network[node] = await HostedNode.Start(network.SettingsOf(node, empty[node]));
-        await network.AwaitWaitBeside(2, y, $"waits for block 1 from another node. It {Waits}");
+        await network.AwaitWaitBeside(2, y, $"waits for block 1 from another node.* {Waits}");
         foreach (var node in network.All)
         {
             Assert.Equal(1, (await Bloom.Run(network[node], "resume", "--yes")).Code);
@@ -90,6 +90,34 @@ public sealed class EmptyStoreTests(PostgreSqlServer server)
         await network.Start(0);
         await network.AwaitFinal(network.All, x);
         foreach (var node in network.All) await network.Stop(node);
+    }
+
+    [Fact]
+    public async Task One_emptied_sealer_of_three_makes_no_rival_of_a_final_payment_final()
+    {
+        const int First = 0, Emptied = 1, Stale = 2;
+        await using var network = new RelayedNetwork(nodes: 3) { Trust = "Trusted=" };
+        await network.Begin(First, Stale);
+        await network.Pay(First, Stale);
+        await network.Stop(Stale);
+        network.Files.PermitFirstStart();   // in place of bloom resume
+        await network.Start(Emptied);
+        var (x, y) = network.Rivals();
+        await network.Seal(First, x);
+        await network.AwaitFinal([First, Emptied], x);
+        await network.Stop(First);
+        await network.Stop(Emptied);
+        foreach (var file in Directory.GetFiles(network.Stores[Emptied].Directory)) File.Delete(file);
+
+        await network.Start(Emptied, Stale);
+        await Eventually.True("the rival is accepted", () => network.Submit(Stale, y));
+        await network.AwaitReason(Emptied, "is new to this database");
+        Assert.Equal(1, (await Bloom.Run(network[Emptied], "resume", "--yes")).Code);
+        Assert.False(await network.IsFinal(Emptied, y) || await network.IsFinal(Stale, y));
+
+        await network.Start(First);
+        await network.HealAndVerify();
+        await network.AwaitFinal(network.All, x);
     }
 
     [Fact]
@@ -121,6 +149,53 @@ public sealed class EmptyStoreTests(PostgreSqlServer server)
         await network.Start(0);
 
         await network.AwaitWaitBeside(0, network.Rivals().X, Waits);
+    }
+
+    [Theory, InlineData("-al"), InlineData("-as"), NeedsLinux("the options of GNU cp")]
+    public async Task Of_a_new_network_and_a_copy_of_its_folder_by_links_only_the_original_begins_a_chain(string links)
+    {
+        await using var network = new RelayedNetwork(nodes: 2, all => all with { Sealers = [all.Sealers[0]], Quorum = 1 });
+        var (original, copy) = (Path.GetDirectoryName(network.Files.Network)!, Path.Combine(network.Stores[1].Directory, "copy"));
+        await using (var copying = ChildProcess.StartCommand("cp", ["cp", links, original, copy], original))
+            Assert.Equal(0, await copying.Exit());
+
+        network[1] = await HostedNode.Start(
+            network.Files.Sealer(0, network.Stores[1]) with { Network = Path.Combine(copy, "network.json") });
+        await network.AwaitReason(1, Waits);
+
+        await network.Start(0);
+        await network.Pay(0);
+        Assert.Equal((0, true), ((await network.TipOf(1)).Height, await network.IsSealingHeld(1)));
+    }
+
+    [Fact]
+    public async Task While_the_sealer_with_the_file_is_down_the_advice_is_to_start_it_and_visitors_read_no_address()
+    {
+        await using var network = new RelayedNetwork(nodes: 2) { Trust = "Trusted=" };
+        await network.Begin(0);
+        await network.Stop(0);
+        var settings = network.SettingsOf(1);
+        network[1] = await HostedNode.Start(settings with { More = [.. settings.More, $"--Bloom:Http:Token={NodeProcess.Token}"] });
+        await Eventually.Passes(async () => Assert.Matches(
+            $"start the first sealer.* No answer from: {network.Links.Single().Address}", (await Bloom.Run(network[1], "status")).Line));
+
+        using var visitor = new HttpClient { BaseAddress = new Uri($"http://{network[1].Ports.HttpEndpoint}/") };
+        foreach (var route in (string[])["health/ready", "api/v1/status", "live"])
+        {
+            await Eventually.Passes(async () =>
+            {
+                using var answer = new StreamReader(await visitor.GetStreamAsync(new Uri(route, UriKind.Relative)));
+                string? line;
+                do line = await answer.ReadLineAsync();
+                while (line?.Contains("No answer from", StringComparison.Ordinal) == false);
+                Assert.Matches(@"start the first sealer.* No answer from: \(hidden\)\. ", line);
+            });
+        }
+
+        var (code, refusal) = await Bloom.Run(network[1], "network", "begin", network.Files.Network);
+        Assert.True(code == 1 && refusal.Contains("start that sealer", StringComparison.Ordinal), refusal);
+        await network.Start(0);
+        await network.Pay(network.All);
     }
 
     /// <summary>Does what deploy/kubernetes/begin does, for a node that cannot reach the file.</summary>
@@ -219,7 +294,8 @@ public sealed class EmptyStoreTests(PostgreSqlServer server)
         var home = Directory.CreateDirectory($"{network.Files.Network}.home").FullName;
         var file = Assert.Single(Directory.GetFiles(Path.GetDirectoryName(network.Files.Network)!, "first-start-*"));
         var (moved, definition) = (Path.Combine(home, Path.GetFileName(file)), Path.Combine(home, "network.json"));
-        File.Move(file, moved);
+        File.Delete(file);
+        FirstStartFile.Create(home, ChainParameters.Sealed(network.Files.Definition).GenesisHash);
         File.Copy(network.Files.Network, definition);
         return (definition, moved);
     }

@@ -25,7 +25,9 @@ public sealed class EndingWaitsTests
         await File.WriteAllTextAsync(export, await Run(network[A], "export"), TestContext.Current.CancellationToken);
 
         await Start(network, B, settings => hasExport ? settings with { Network = export } : settings);
-        await Bloom.Resume(network[B], $"last final block is {stop.Height}, ");
+        await network.AwaitReason(B, $"last final block is {stop.Height}, ");
+        await Bloom.GiveUpSilentNode(network[B]);   // the retired sealer, which is shut out
+        await Bloom.Resume(network[B]);
         await network.Pay(B);
 
         await Eventually.True("the retired key is shut out", async () =>
@@ -61,6 +63,7 @@ public sealed class EndingWaitsTests
         await using var network = new RelayedNetwork(nodes: 4, all => all with { Sealers = [.. all.Sealers.Skip(1)], Quorum = 2 });
         await Start(network, Hub, settings => Without(settings, "KeyFile") with { RoundsPerSecond = null });
         foreach (var node in network.All[1..]) await Start(network, node, DialOnlyHub);
+        await Bloom.Resume(network[2], "is new to this database");
         await network.Pay(network.All);
         await Amend(network, [1, 2], ["--fee-rate", "2"]);
         await network.Pay(network.All);

@@ -17,7 +17,7 @@ public sealed class LateFileTests
         await using var network =
             new RelayedNetwork(nodes: 4, all => all with { Sealers = [.. all.Sealers.Take(3)], Quorum = 2, Reward = 5 });
         var (file, first) = (network.Files.Network, network.Files.Definition);
-        await network.Start(0, 1);
+        await network.Begin(0, 1);
         for (var block = 1; block <= 3; block++) await network.Pay(0, 1);
         var (payment, _) = network.Rivals();
         var stale = await network.TipOf(0);

@@ -100,6 +100,9 @@ public sealed class OldStoreTests
         await network.Start(Sealer);
         await Eventually.True("it accepts the rival", () => network.Submit(Sealer, y));
         await network.AwaitReason(Sealer, "@127.0.0.1. Start all other nodes");
+        var (code, refusal) = await Bloom.Run(network[Sealer], "resume", "--yes");
+        Assert.Equal((1, true), (code, await network.IsSealingHeld(Sealer)));
+        Assert.Matches(@"nothing has changed.* run bloom lost [0-9a-f]{16}@127\.0\.0\.1, and then", refusal);
 
         await network.Start(Shop);
         await network.AwaitFinal(network.All, x);

@@ -60,7 +60,8 @@ public sealed class QuorumUpTests
     {
         await using var network = new RelayedNetwork(nodes: 3);
         var clock = new WrongClock(TimeSpan.FromHours(1));
-        await network.Start(1);
+        await network.Begin(1);
+        network.Files.PermitFirstStart();   // the third sealer never runs
         await Start(network, 0, clock);
         var own = network.Files.Keys[0].Address.ToString();
         await Eventually.True("it has sealed its tip", async () => (await network.TipOf(0)).Sealer == own);

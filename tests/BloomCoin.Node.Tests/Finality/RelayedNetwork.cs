@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using BloomCoin.Abstractions;
 using BloomCoin.Api;
 using BloomCoin.Chain;
+using BloomCoin.Chain.Finality;
 using BloomCoin.Grains.Health;
 using BloomCoin.Keys;
 using BloomCoin.Ledger.Storage;
@@ -29,6 +30,7 @@ internal sealed class RelayedNetwork : IAsyncDisposable
     private readonly TestNode?[] _nodes;
     private readonly Transaction _genesis;
     private int _spent;
+    private bool _haveFoundersMet;
 
     /// <param name="nodes">The number of nodes, each with a key of its own.</param>
     /// <param name="change">Changes the definition, in which all keys are sealers with the smallest quorum.</param>
@@ -64,6 +66,11 @@ internal sealed class RelayedNetwork : IAsyncDisposable
     /// <summary>The setting of trusted addresses. With "Trusted=", nodes trust each other only for their keys.</summary>
     public string Trust { get; init; } = "Trusted=127.0.0.0/8";
 
+    /// <summary>The sealers of block 1, if each of them needs the answers of all others at its first start.</summary>
+    private int[] WaitingFounders => SealerList.At(Files.Definition, 1) is { MayLie: 0, Sealers.Count: > 1 } list
+        ? Array.FindAll(All, node => list.Contains(Files.Keys[node].Address))
+        : [];
+
     /// <summary>A node that runs. The network stops it in the end.</summary>
     public TestNode this[int number]
     {
@@ -92,9 +99,17 @@ internal sealed class RelayedNetwork : IAsyncDisposable
     }
 
     /// <summary>Starts the first nodes of several sealers, and waits until each of them has block 1.</summary>
+    /// <remarks>Where a key would wait for the absent sealers, a file of the first start saves the 18 s of <c>bloom resume</c>.</remarks>
     public async Task Begin(params int[] numbers)
     {
-        await Start(numbers);
+        var needsFiles = WaitingFounders.Except(numbers).Any();
+        foreach (var number in numbers)
+        {
+            if (needsFiles && number != numbers[0]) Files.PermitFirstStart();
+            await Start(number);
+            if (needsFiles) await AwaitFirstBlock(number);
+        }
+
         foreach (var number in numbers) await AwaitFirstBlock(number);
     }
 
@@ -169,6 +184,15 @@ internal sealed class RelayedNetwork : IAsyncDisposable
         {
             await Eventually.True($"a payment is final at node {node}", async () =>
                 (await Task.WhenAll(payments.Select(payment => IsFinal(node, payment)))).Contains(true));
+        }
+
+        // A quorum can be quicker than the last founder, which would wait for a node that the test stops next.
+        if (_haveFoundersMet || WaitingFounders.Except(nodes).Any()) return;
+        _haveFoundersMet = true;
+        foreach (var node in WaitingFounders)
+        {
+            await Eventually.Passes(async () =>
+                Assert.DoesNotContain("sealer waits for", (await Bloom.RunWithLag(this[node], "tip")).Line, StringComparison.Ordinal));
         }
     }
 

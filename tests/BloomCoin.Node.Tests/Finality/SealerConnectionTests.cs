@@ -72,7 +72,7 @@ public sealed class SealerConnectionTests
     {
         const int Earlier = 0, Other = 1, Later = 2;
         await using var network = new RelayedNetwork(nodes: 3);
-        await network.Start(Earlier, Other);
+        await network.Begin(Earlier, Other);
         var second = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
         await network.Pay(Earlier, Other);
         await Eventually.True("a later second has begun", () => TimeProvider.System.GetUtcNow().ToUnixTimeSeconds() > second);
@@ -91,6 +91,7 @@ public sealed class SealerConnectionTests
         await network.AwaitReason(Later, "a node that had started earlier");
         Assert.False(await network.IsFinal(Other, payment));
 
+        await Bloom.GiveUpSilentNode(network[Later]);
         Assert.Equal(0, (await Bloom.Run(network[Later], "resume", "--yes")).Code);
         await network.AwaitFinal([Other, Later], payment);
     }

@@ -75,6 +75,7 @@ public sealed partial class StandbyTests
         await site.AwaitRecord(First);
         await network.Stop(First);
         await site.Start(standby, hasKey: true);
+        await Bloom.GiveUpSilentNode(network[standby]);
         await Bloom.Resume(network[standby]);
         var (x, y) = network.Rivals();
         await network.Seal(standby, x);

@@ -60,6 +60,14 @@ internal static class Bloom
         Assert.True(code == 0 && line.Contains("the sealer seals and votes again", StringComparison.Ordinal), line);
     }
 
+    /// <summary>Expects a refusal of <c>bloom resume</c> for one silent node, and runs the command that the refusal names.</summary>
+    public static async Task GiveUpSilentNode(TestNode node)
+    {
+        var (code, refusal) = await Run(node, "resume", "--yes");
+        Assert.True(code == 1 && refusal.Contains("nothing has changed", StringComparison.Ordinal), refusal);
+        Assert.Equal(0, (await Run(node, "lost", refusal.Split("run bloom lost ")[^1].Split(',')[0], "--yes")).Code);
+    }
+
     /// <summary>Runs a command that needs no node inside the test process.</summary>
     public static Task<(int Code, string Line)> RunWithoutNode(params string[] arguments) =>
         Run(address: null, token: null, typed: null, arguments);

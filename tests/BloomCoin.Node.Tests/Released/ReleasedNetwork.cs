@@ -1,3 +1,5 @@
+using BloomCoin.Chain;
+using BloomCoin.Keys;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Wallet;
 
@@ -16,8 +18,14 @@ internal sealed class ReleasedNetwork : IDisposable
 
     public string PathOf(string file) => Path.Combine(_folder.FullName, "shop", file);
 
-    public Task Create(int sealers = 1) =>
-        Run(node: null, "network", "new", "shop", $"--sealers={sealers}", "--block-time=2s", "--coins=100000", "--min-block-time=200ms");
+    /// <summary>Creates the network, with a file of the first start for the node of this version that begins the chain.</summary>
+    public async Task Create(int sealers = 1)
+    {
+        await Run(
+            node: null, "network", "new", "shop", $"--sealers={sealers}", "--block-time=2s", "--coins=100000", "--min-block-time=200ms");
+        Assert.Single(_folder.GetFiles("shop/first-start-*")).Delete();
+        FirstStartFile.Create(PathOf(""), NetworkName.Read(Definition).Parameters!.GenesisHash);
+    }
 
     public NodeSettings Settings(NodeStore store, int sealer = 1) => new(store, Definition, RoundsPerSecond: 100)
     {

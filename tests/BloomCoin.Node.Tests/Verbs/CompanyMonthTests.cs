@@ -43,6 +43,7 @@ public sealed class CompanyMonthTests : IDisposable
         await using var node = await HostedNode.Start(Sealer("sealer-1", a));
         await using var second = await HostedNode.Start(Sealer("sealer-2", b, node));
         await using var third = await HostedNode.Start(Sealer("sealer-4", c, node));   // nobody runs sealer-3, whose key is lost
+        await Processes.Bloom.Resume(second, "is new to this database");
 
         // Wages for 500 people, one of whom pays an invoice.
         var (payee, wages) = (NewKey("payee"), Path.Combine(_folder.FullName, "wages.csv"));

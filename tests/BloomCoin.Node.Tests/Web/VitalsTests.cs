@@ -13,7 +13,7 @@ public sealed class VitalsTests
     public async Task A_sealer_that_does_not_run_stands_out_and_the_last_blocks_survive_a_restart()
     {
         await using var network = new RelayedNetwork(nodes: 3);
-        await network.Start(0, 1);
+        await network.Begin(0, 1);
         for (var block = 0; block < 2; block++) await network.Pay(0, 1);
         await using var browser = await Browser.Open(1400, 900);
         var page = browser.Page;

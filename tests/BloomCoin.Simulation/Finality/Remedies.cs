@@ -24,7 +24,7 @@ internal sealed class Remedies(World world, List<Machine> nodes, Operators opera
             if (node.Running is not { } silo) continue;
             if (followsAllAdvice) Attend(node, silo);
             if (_calm >= ResumeAfter) DeclareLost(silo);
-            if (MayResumeOnlySealer(silo)) Resume(silo);
+            if (MayResumeOnlySealer(silo) || (_calm >= ResumeAfter && HasNeverVoted(silo))) Resume(silo);
         }
 
         Begin(followsAllAdvice);
@@ -74,6 +74,10 @@ internal sealed class Remedies(World world, List<Machine> nodes, Operators opera
         Voter.Wanted: null,
     };
 
+    /// <summary>Returns whether a key waits only to count as unused, and its operator knows that no database has lost its votes.</summary>
+    private static bool HasNeverVoted(Silo silo) =>
+        silo.Votes.Recovery.Status.UnheardSealers.Count > 0 && silo.Machine is { Database.Setbacks: 0, HasTwin: false };
+
     /// <summary>Runs <c>bloom lost</c> for the awaited nodes that have left, or have got another database.</summary>
     private void DeclareLost(Silo silo)
     {
@@ -114,9 +118,11 @@ internal sealed class Remedies(World world, List<Machine> nodes, Operators opera
 
     private static bool Reports(Silo silo, ConditionKind kind) => silo.Conditions.Active.Any(one => one.Kind == kind);
 
+    /// <summary>Runs <c>bloom resume</c>, and before it the <c>bloom lost</c> that the node demands.</summary>
     private static void Resume(Silo silo)
     {
         silo.Machine.Tell("IS RESUMED");
+        foreach (var entry in silo.Votes.Recovery.Status.Awaited) silo.Begin(() => silo.Voting.DeclareLost(entry));
         silo.Begin(silo.Voting.Resume);
     }
 }

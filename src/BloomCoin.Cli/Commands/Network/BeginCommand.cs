@@ -41,7 +41,9 @@ internal static class BeginCommand
         if (facts.Waiting && !FirstStartFile.TryConsume(path, folder, network.GenesisHash, context.Time.GetUtcNow()))
         {
             return context.End(ExitCode.Refused, $"{network.Name} may have begun elsewhere, because its file first-start-* is used up, "
-                + "is a copy, or is over a day old. Restore a backup, connect the node to one that has the chain, or create a new network");
+                + "has left its folder, is a copy, or is over a day old. If a sealer has taken the file, start that sealer on its data"
+                + (network.Definition?.Sealers.Count > 1 ? ", and connect it to this node" : "")
+                + ". Otherwise restore a backup, connect the node to one that has the chain, or create a new network");
         }
 
         return await Permit(context, node, $"first-start/{facts.Genesis}?id={facts.NodeId}", cancellation);

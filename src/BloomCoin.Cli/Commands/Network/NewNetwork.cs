@@ -74,6 +74,8 @@ internal static class NewNetwork
         The other sealers may start at any time, and wait for its first block.
         """;
 
+    private const string AllSealersNote = "Payments begin when all sealers have met once. To begin without one, see bloom status.";
+
     private const string OnlySealerNote = $"""
         Start the sealer within a day. On this machine, it begins the chain by itself.
         {BeginElsewhere}
@@ -152,7 +154,9 @@ internal static class NewNetwork
             isInClone ? ("./dev network", "./dev run", "./dev bloom") : ("bloom network run", "bloomcoin", "bloom");
         var (definition, sealers) = (Path.Combine(folder, FileName), chosen.Count);
         var text = new StringBuilder().AppendLine();
-        text.AppendLine(sealers == 1 ? OnlySealerNote : SeveralSealersNote).AppendLine();
+        text.AppendLine(sealers == 1 ? OnlySealerNote : SeveralSealersNote);
+        if (sealers > 1 && 2 * (chosen.Quorum ?? Quorums.DefaultFor(sealers)) == sealers + 1) text.AppendLine(AllSealersNote);
+        text.AppendLine();
         if (sealers == 2) text.AppendLine("Warning: both sealers must run. When one fails, no block is added. Use one sealer, or three or more.").AppendLine();
         if (chosen.Quorum is null && Quorums.DescribeDefault(sealers) is { } cost) text.AppendLine(cost).AppendLine();
         foreach (var seed in seeds.Where(IsExample))

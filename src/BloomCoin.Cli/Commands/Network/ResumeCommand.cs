@@ -8,8 +8,10 @@ internal static class ResumeCommand
 {
     private const string Description = """
         Ends the wait of a sealer that may have forgotten its votes, for example after a restore. It shows what can be lost, and asks.
-        An only sealer needs this command. With several sealers, use it only when all were restored, or the others are lost.
+        An only sealer needs this command. With several sealers, use it only when all were restored, the others are lost,
+        or the key has never voted.
         It first waits until running nodes have had 18 s to connect, and the node has their blocks.
+        The node refuses while a known node has neither answered nor been declared lost with bloom lost.
         It never lets a sealer begin a chain on an empty database.
         """;
 

@@ -12,7 +12,7 @@ internal sealed class FaultModel(Sites sites) : IExcuses
 {
     public const string Lost = "the operator has given up all nodes that have the payments";
     public const string Unknown = "one of several sealers neither knows nor reaches a node that has its vote";
-    public const string Empty = "one of several sealers has no final block, and reaches no node that has the payments";
+    public const string Empty = "a sealer whose list tolerates a liar has no final block, and reaches no node that has the payments";
     public const string Unmarked = "the key returns to an unmarked database, which reaches no node that has the payments";
 
     private const string Unexcused = "no case of the fault model";

@@ -96,6 +96,7 @@ internal sealed class Runbook(Sites sites, FaultModel model, Attendant attendant
     }
 
     private bool IsBlank(Site site, Backup data) => !(data.State.IsRestored && sites.Sealers.Count == 1)
+        && !SealerList.At(sites.File, 1)!.ToleratesOnlyCrashes
         && data.State.FinalHeight <= (site.Node.Key == sites.Holder.Node.Key ? _keyAbove : 0);
 
     private void AwaitOtherSealers(Site site)

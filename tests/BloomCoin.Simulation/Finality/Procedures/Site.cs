@@ -97,7 +97,7 @@ internal sealed record Backup(StoreState State, Store[] Met)
 
 /// <summary>The circumstances of one start of a machine.</summary>
 /// <param name="InReach">The machines that could connect to it ever since.</param>
-/// <param name="IsBlank">Whether nothing in its database says that its key may have voted.</param>
+/// <param name="IsBlank">Whether its key may pass for unused without the answers of all other sealers.</param>
 internal sealed record Startup(HashSet<Site> InReach, bool IsBlank)
 {
     /// <summary>Whether its sealer had not been free to vote for over a minute.</summary>
