@@ -1,5 +1,8 @@
 using System.Reflection;
 using System.Security.Cryptography;
+using System.Text;
+using BloomCoin.Chain;
+using BloomCoin.Keys;
 
 namespace BloomCoin.Node.Tests.Documentation;
 
@@ -9,9 +12,20 @@ public sealed class BuiltService : IAsyncLifetime
     private static readonly string[] Libraries = ["Api", "Chain", "Phases", "Keys", "Wallet", "Abstractions", "Client"];
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("bloom-service-");
+    private readonly byte[] _secret = RandomNumberGenerator.GetBytes(32);
 
     /// <summary>The statements that create the service's tables.</summary>
     public static string Tables => File.ReadAllText(RepositoryFile.Path("docs", "samples", "service", "tables.sql"));
+
+    /// <summary>Repeats the service's rule, which must never change.</summary>
+    public PrivateKey KeyOf(string account) =>
+        PrivateKey.FromSeed(HKDF.DeriveKey(HashAlgorithmName.SHA256, _secret, 32, info: Encoding.UTF8.GetBytes($"account {account}")));
+
+    public Hash256 AddressOf(string account)
+    {
+        using var key = KeyOf(account);
+        return key.Address;
+    }
 
     public ChildProcess Start(params string[] arguments) =>
         ChildProcess.StartCommand("service", ["dotnet", "out/service.dll", "--Secret=accounts.secret", .. arguments], _folder.FullName);
@@ -33,12 +47,13 @@ public sealed class BuiltService : IAsyncLifetime
             "pack", "libraries.slnx", "-c", configuration, "--no-build", "-o", "packages", $"-p:NuspecOutputPath={_folder}/specifications/",
             "-m:1", "--disable-build-servers");
 
-        await File.WriteAllTextAsync($"{_folder}/accounts.secret", $"{RandomNumberGenerator.GetHexString(64)}\n");
+        await File.WriteAllTextAsync($"{_folder}/accounts.secret", $"{Convert.ToHexString(_secret)}\n");
         var cache = (await DotNet("nuget", "locals", "global-packages", "--list")).Split(':', 2)[1].Trim();
         var project = ConsoleProject.With("""<PackageReference Include="BloomCoin.Client" Version="*" />""");
         var source = _folder.CreateSubdirectory("service");
         await File.WriteAllTextAsync($"{source}/service.csproj", project.Replace("NET.Sdk", "NET.Sdk.Web", StringComparison.Ordinal));
-        File.Copy(RepositoryFile.Path("docs", "samples", "service", "Program.cs"), $"{source}/Program.cs");
+        foreach (var file in Directory.GetFiles(RepositoryFile.Path("docs", "samples", "service"), "*.cs"))
+            File.Copy(file, $"{source}/{Path.GetFileName(file)}");
         await DotNet(
             "build", "service", "-o", "out", "--source", $"{_folder}/packages", "--packages", $"{_folder}/restored",
             $"-p:RestoreFallbackFolders={cache}", "-p:UseAppHost=false", "-p:RunAnalyzers=false", "--disable-build-servers");

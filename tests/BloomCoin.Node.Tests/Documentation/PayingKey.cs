@@ -27,6 +27,12 @@ internal sealed class PayingKey : IAsyncDisposable
         await Succeed("pay", _network.Files.KeyPath(0), KeyPath, "0.001", "--wait");
     }
 
+    public Task StopNode() => _network.Stop(0);
+
+    /// <summary>Pays an address from the sealer's key, once for each amount.</summary>
+    public Task Deposit(Hash256 address, ulong units) =>
+        Succeed("pay", _network.Files.KeyPath(0), AddressText.Format(address), Amount.Format(units), "--wait");
+
     public string PathOf(string name) => Path.Combine(_folder.FullName, name);
 
     /// <summary>Returns the payee of an order, whose amount tells it from the others.</summary>

@@ -1,13 +1,9 @@
 using System.Globalization;
-using System.Net;
-using System.Net.Http.Json;
-using System.Text.Json;
 using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Keys;
 using BloomCoin.Node.Tests.Cluster;
 using BloomCoin.Node.Tests.Processes;
-using BloomCoin.Wallet;
 
 namespace BloomCoin.Node.Tests.Documentation;
 
@@ -22,9 +18,10 @@ public sealed partial class ServicePageTests
     {
         const ulong Deposit = 1_000_000;
         const int Rounds = 4;
+        const string Requested = "books WHERE reference LIKE 'Müller%'";
         using var network = new OwnNetwork(
             sealers: 1, allocation: 1_000_000 * Deposit, change: plain => plain with { Quorum = 1, MinBlockTimeMs = 500 });
-        var (own, chain, url) = (await server.CreateDatabase(), await server.CreateDatabase(), $"http://127.0.0.1:{ReservedPorts.Take()}");
+        var (own, chain, url) = (await server.CreateDatabase(), await server.CreateDatabase(), NewUrl());
         await Sql.Run(own, BuiltService.Tables);
         await using var cluster = await SiloCluster.Start(chain, store => network.Sealer(0, store), compute: 1, gateways: 2);
         await using var client = await Bloom.Connect(cluster["gateway-2"].Running);
@@ -32,8 +29,7 @@ public sealed partial class ServicePageTests
         var replica = Start();
         try
         {
-            await Eventually.True("the service is ready", async () => await Status($"{url}/accounts/0") == HttpStatusCode.OK);
-            var addresses = (await ForEach(Ask)).Select(account => account.Address).ToArray();
+            var addresses = (await ForEach(Ask)).Select(account => Hash256.Parse(account.Address)).ToArray();
             using (var bank = client.Node.OpenWallet(network.Keys[0]))
                 await bank.Send("deposits", new([.. addresses.Select(address => new Payee(address, Deposit))]), Timeout.InfiniteTimeSpan);
 
@@ -61,10 +57,11 @@ public sealed partial class ServicePageTests
             }
 
             await AwaitPaid(requests.Count);
-            await Eventually.True("each request is booked", async () => await Count("books WHERE reference IS NOT NULL") >= requests.Count);
-            Assert.Equal(requests.Count, await Count("books WHERE reference IS NOT NULL"));
+            await Eventually.True("each request is booked", async () => await Count(Requested) >= requests.Count);
+            Assert.Equal(requests.Count, await Count(Requested));
             Assert.Equal(requests.Count, await Count("outbox JOIN books ON output = txid || ':1'"));
-            await Eventually.True("a refusal is noted", async () => await Count("outbox WHERE txid IS NULL AND failure IS NOT NULL") == 1);
+            await Sql.Run(own, "UPDATE outbox SET deadline = now(), due = now()");
+            await AwaitRows(replica, own, "outbox WHERE state = 'cancelled'", 1);
             Assert.Equal(
                 await ForEach(async number => (await client.Node.Ledger.GetBalance(addresses[number])).Total),
                 await ForEach(async number => (await Ask(number)).Balance));
@@ -78,27 +75,16 @@ public sealed partial class ServicePageTests
             $"--urls={url}", $"--Database={own};Maximum Pool Size=8", $"--Key={network.KeyPath(0)}", "--Logging:LogLevel:Microsoft=Warning",
             $"--Bloom:Client:Gateways={string.Join(',', gateways)}");
 
-        async Task<Account> Ask(int number) => (await _http.GetFromJsonAsync<Account>($"{url}/accounts/{number}"))!;
+        Task<Account> Ask(int number) => AwaitAccount(url, $"{number}");
 
-        Task Request(IEnumerable<(string Id, int Payer, Payee Payee)> some) => Sql.Run(own, "INSERT INTO outbox (id, payer, payee) VALUES "
-            + string.Join(',', some.Select(one => $"('{one.Id}', '{one.Payer}', '{JsonSerializer.Serialize(one.Payee)}')")));
+        Task Request(IEnumerable<(string Id, int Payer, Payee Payee)> some) =>
+            Sql.Run(own, Insert(some.Select(one => (one.Id, (string?)$"{one.Payer}", one.Payee))));
 
-        async Task<long> Count(string rows) => (long)(await Sql.Run(own, $"SELECT count(*) FROM {rows}"))!;
+        Task<long> Count(string rows) => ServicePageTests.Count(own, rows);
 
         Task<long> Paid() => Count("outbox WHERE txid IS NOT NULL");
 
-        // Each step has a time limit of its own, so that any size fits.
-        async Task AwaitPaid(long count)
-        {
-            for (var paid = await Paid(); paid < count; paid = await Paid())
-            {
-                await Eventually.True("a further request is paid", async () =>
-                {
-                    Assert.False(replica.HasExited, replica.Everything);
-                    return await Paid() > paid;
-                });
-            }
-        }
+        Task AwaitPaid(long count) => AwaitRows(replica, own, "outbox WHERE txid IS NOT NULL", count);
 
         static async Task<T[]> ForEach<T>(Func<int, Task<T>> ask)
         {
@@ -121,6 +107,4 @@ public sealed partial class ServicePageTests
             $"--Bloom:Client:Gateways:0={node.Ports.ClientAddress}");
         Assert.Equal((1, true), (await replica.Exit(), replica.Says("the network has no votes")));
     }
-
-    private sealed record Account(Hash256 Address, ulong Balance);
 }

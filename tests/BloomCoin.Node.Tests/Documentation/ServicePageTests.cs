@@ -4,11 +4,14 @@ using System.Runtime.Versioning;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
-using BloomCoin.Abstractions;
+using BloomCoin.Api;
+using BloomCoin.Chain;
+using BloomCoin.Client;
 using BloomCoin.Keys;
 using BloomCoin.Node.Tests.Cluster;
 using BloomCoin.Node.Tests.Finality;
 using BloomCoin.Node.Tests.Processes;
+using BloomCoin.Wallet;
 using Npgsql;
 
 namespace BloomCoin.Node.Tests.Documentation;
@@ -39,7 +42,7 @@ public sealed partial class ServicePageTests(PostgreSqlServer server, BuiltServi
         await Order(payees[..(Orders / 2)]);
 
         await using var cluster = await SiloCluster.Start(chain, store => network.Sealer(0, store), compute: 1, gateways: 1);
-        string[] urls = [$"http://127.0.0.1:{ReservedPorts.Take()}", $"http://127.0.0.1:{ReservedPorts.Take()}"];
+        string[] urls = [NewUrl(), NewUrl()];
         await using var first = StartReplica(urls[0]);
         await using var second = StartReplica(urls[1]);
         await Eventually.True("the first orders are booked", async () => await Count("books") >= 25);
@@ -67,10 +70,12 @@ public sealed partial class ServicePageTests(PostgreSqlServer server, BuiltServi
         foreach (var url in urls)
         {
             await Eventually.True("the replica is ready", async () => await Status($"{url}/ready") == HttpStatusCode.OK);
-            var history = (await _http.GetFromJsonAsync<AddressPayments>($"{url}/history/{account.Address}"))!.Transactions;
+            var history = await ReadHistory(url, account.Address);
             Assert.Equal(payees.Select(payee => payee.Amount), history.Select(payment => payment.Received).Order());
             Assert.Equal(Orders, await Count($"outbox WHERE txid IN ('{string.Join("','", history.Select(payment => payment.Txid))}')"));
+            Assert.All(history, row => Assert.Equal($"order-{row.Received}", row.Payments![0].Reference));
             Assert.Equal(HttpStatusCode.BadRequest, await Status($"{url}/history/12"));
+            Assert.Equal(HttpStatusCode.BadRequest, await Status($"{url}/history/{account.Address}?before=x"));
         }
 
         Task Order(IEnumerable<Payee> some) => Sql(Insert(some));
@@ -110,7 +115,7 @@ public sealed partial class ServicePageTests(PostgreSqlServer server, BuiltServi
             {Insert(payees[Half..])}; UPDATE outbox SET due = 'infinity'; {Insert(payees[..Half])}
             """);
         var (old, promoted) = ($"{pair.Primary};Username=shop", $"{pair.Standby};Username=shop");
-        string[] urls = [$"http://127.0.0.1:{ReservedPorts.Take()}", $"http://127.0.0.1:{ReservedPorts.Take()}"];
+        string[] urls = [NewUrl(), NewUrl()];
         await using ChildProcess first = StartReplica(urls[0], "shop"), second = StartReplica(urls[1], "shop_2");
         await AwaitPaid(old, Half);
         await second.Line("Application started");
@@ -135,7 +140,7 @@ public sealed partial class ServicePageTests(PostgreSqlServer server, BuiltServi
         Assert.Equal((2 * Half) + 1, await Count(promoted, "books"));
         foreach (var url in urls)
         {
-            var history = (await _http.GetFromJsonAsync<AddressPayments>($"{url}/history/{account.Address}"))!.Transactions;
+            var history = await ReadHistory(url, account.Address);
             Assert.Equal(payees.Select(payee => payee.Amount).Append(100_000ul), history.Select(payment => payment.Received).Order());
         }
 
@@ -152,12 +157,10 @@ public sealed partial class ServicePageTests(PostgreSqlServer server, BuiltServi
             Assert.All([first, second], replica => Assert.False(replica.HasExited, replica.Everything));
             return await Count(database, "outbox JOIN books ON output = txid || ':1' AND reference = id") == orders;
         });
-
-        static async Task<long> Count(string database, string rows) => (long)(await Sql.Run(database, $"SELECT count(*) FROM {rows}"))!;
     }
 
-    [Fact]   // the network lacks the order 3 and its booking, as after its restore, and the database lacks the order 2
-    public async Task After_a_restore_the_steps_of_the_manual_pay_each_order_once_and_name_the_lost_booking()
+    [Fact]   // the network lacks the order 3, its booking and two cancellations, as after its restore, and the database lacks the order 2
+    public async Task After_a_restore_the_steps_of_the_manual_pay_each_order_once_cancel_again_and_name_the_lost_booking()
     {
         await using var scene = new PayingKey();
         await scene.Start();
@@ -165,14 +168,21 @@ public sealed partial class ServicePageTests(PostgreSqlServer server, BuiltServi
         await Sql.Run(own, $"{BuiltService.Tables} {Insert([scene.Order(1), scene.Order(2)])}");
         await RunUntilBooked(2);
         await Sql.Run(own, $"""
-            DELETE FROM outbox WHERE id = 'INV-2'; {Insert([scene.Order(3)])}; UPDATE outbox SET txid = 'lost' WHERE id = 'INV-3';
+            DELETE FROM outbox WHERE id = 'INV-2'; {Insert([scene.Order(3), scene.Order(4), scene.Order(5)])};
+            UPDATE outbox SET state = 'paid', txid = 'lost', deadline = '2000-01-01' WHERE id = 'INV-3';
+            UPDATE outbox SET state = 'cancelled' WHERE id = 'INV-4'; UPDATE outbox SET state = 'failed' WHERE id = 'INV-5';
             INSERT INTO books VALUES ('lost:1', 'payer', 'payee', 'INV-3', 3)
             """);
 
         var steps = (await File.ReadAllTextAsync(RepositoryFile.Path("docs", "recovery.md"))).Split("## Applications after a restore")[1];
         await Sql.Run(own, steps.Split("```sql")[1].Split("```")[0] + Insert([scene.Order(2)]));
+        Assert.Equal(0, await Count(own, "outbox WHERE deadline < now()"));
         await RunUntilBooked(3);
 
+        Assert.Equal("INV-1 paid, INV-2 paid, INV-3 paid, INV-4 cancelled, INV-5 cancelled", await States(own));
+        await using var client = await Bloom.Connect(scene.Node);
+        using var key = KeyFile.Read(scene.KeyPath).Key!;
+        Assert.Equal(OrderState.Cancelled, (await client.Node.FindOrder(key.Address, "INV-4")).State);
         await scene.AssertPaidOnce(orders: 3);
         Assert.Equal("lost:1", await Sql.Run(own, "SELECT string_agg(output, ' ') FROM (TABLE old_books EXCEPT TABLE books) AS lost"));
 
@@ -192,14 +202,14 @@ public sealed partial class ServicePageTests(PostgreSqlServer server, BuiltServi
         await scene.Start();
         var own = await server.CreateDatabase();
         await using var database = NpgsqlDataSource.Create(own);
-        using var api = new Wallet.NodeApi(new Uri($"http://{scene.Node.Ports.HttpEndpoint}/"));
+        using var api = new NodeApi(new Uri($"http://{scene.Node.Ports.HttpEndpoint}/"));
         using var key = KeyFile.Read(scene.KeyPath).Key!;
-        using var wallet = new Wallet.BloomWallet(api, key);
+        using var wallet = new BloomWallet(api, key);
         var signed = Convert.ToHexStringLower((await wallet.Sign(new(scene.Order(1)))).Transaction.Bytes.Span);
         await scene.Succeed("send", signed);
         var payees = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{scene.Account} 1 INV-1\n")));
-        var genesis = (await api.Get("network", Api.ApiJson.Default.NetworkFacts, default)).Genesis;
-        await new BloomCoin.Client.PostgreSqlJournal(database)
+        var genesis = (await api.Get("network", ApiJson.Default.NetworkFacts, default)).Genesis;
+        await new PostgreSqlJournal(database)
             .TryAppend("INV-1", 0, $"payees {payees};payer {key.Address};network {genesis};0 1 {signed}", default);
 
         await Sql.Run(own, $"{BuiltService.Tables} {Insert([scene.Order(1), scene.Order(2)])}");
@@ -270,22 +280,63 @@ public sealed partial class ServicePageTests(PostgreSqlServer server, BuiltServi
         await scene.AssertPaidOnce(orders: 1);
     }
 
-    private static Task AwaitEmptyOutbox(ChildProcess replica, string database) => Eventually.True("all orders are paid", async () =>
+    private static string NewUrl() => $"http://127.0.0.1:{ReservedPorts.Take()}";
+
+    private static async Task<long> Count(string database, string rows) => (long)(await Sql.Run(database, $"SELECT count(*) FROM {rows}"))!;
+
+    /// <summary>Waits for a number of rows. Each further row has a time limit of its own, so that any size fits.</summary>
+    private static async Task AwaitRows(ChildProcess replica, string database, string rows, long count)
     {
-        Assert.False(replica.HasExited, replica.Everything);
-        return await Sql.Run(database, "SELECT count(*) FROM outbox WHERE txid IS NULL") is 0L;
-    });
+        for (var before = await Count(database, rows); before < count; before = await Count(database, rows))
+        {
+            await Eventually.True($"more than {before} rows of {rows}", async () =>
+            {
+                Assert.False(replica.HasExited, replica.Everything);
+                await Task.Delay(200);   // counting a large table must leave the processor to the service
+                return await Count(database, rows) > before;
+            });
+        }
+    }
 
-    private static string Insert(IEnumerable<Payee> payees) => "INSERT INTO outbox (id, payee) VALUES "
-        + string.Join(',', payees.Select(payee => $"('{payee.Reference}', '{JsonSerializer.Serialize(payee)}')"));
+    private static async Task AwaitEmptyOutbox(ChildProcess replica, string database) =>
+        await AwaitRows(replica, database, "outbox WHERE state NOT IN ('open', 'cancelling')", await Count(database, "outbox"));
 
-    private ChildProcess StartAlone(PayingKey scene, string database) => service.Start(
-        "--urls=http://127.0.0.1:0", $"--Database={database}", $"--Key={scene.KeyPath}",
-        $"--Bloom:Client:Gateways:0={scene.Node.Ports.ClientAddress}");
+    private static string Insert(IEnumerable<Payee> payees) => Insert(payees.Select(payee => (payee.Reference!, (string?)null, payee)));
+
+    private static string Insert(IEnumerable<(string Id, string? Payer, Payee Payee)> requests) =>
+        "INSERT INTO outbox (id, payer, payee) VALUES " + string.Join(',',
+            from one in requests
+            let payee = new { Address = AddressText.Format(one.Payee.Address), one.Payee.Amount, one.Payee.Reference }
+            select $"('{one.Id}', {(one.Payer is null ? "NULL" : $"'{one.Payer}'")}, '{JsonSerializer.Serialize(payee)}')");
+
+    private ChildProcess StartAlone(PayingKey scene, string database, string url = "http://127.0.0.1:0", string? key = null) =>
+        service.Start(
+            $"--urls={url}", $"--Database={database};Maximum Pool Size=10", $"--Key={key ?? scene.KeyPath}",
+            $"--Bloom:Client:Gateways:0={scene.Node.Ports.ClientAddress}");
+
+    /// <summary>Waits until the books are current.</summary>
+    private async Task<Account> AwaitAccount(string url, string name)
+    {
+        Account? account = null;
+        await Eventually.True("the service gives the balance", async () =>
+        {
+            using var answer = await _http.GetAsync(new Uri($"{url}/accounts/{name}"));
+            return answer.IsSuccessStatusCode && (account = await answer.Content.ReadFromJsonAsync<Account>()) is not null;
+        });
+        return account!;
+    }
+
+    private async Task<List<HistoryFacts>> ReadHistory(string url, Hash256 address, string? before = null)
+    {
+        var page = (await _http.GetFromJsonAsync<HistoryRows>($"{url}/history/{address}{(before is null ? "" : "?before=")}{before}"))!;
+        return [.. page.Transactions, .. page.Next is { } next ? await ReadHistory(url, address, next) : []];
+    }
 
     private async Task<HttpStatusCode> Status(string url)
     {
         using var answer = await _http.GetAsync(new Uri(url));
         return answer.StatusCode;
     }
+
+    private sealed record Account(string Address, ulong Balance, TablePosition Position);
 }
