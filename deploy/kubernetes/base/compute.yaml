@@ -35,4 +35,5 @@ spec:
               memory: 1Gi
             limits:
               cpu: "2"
-              memory: 2Gi
+              # Enough for the mempool and all bounds of the HTTP API, which the Service http also sends here (docs/limits.md).
+              memory: 4096Mi

@@ -15,7 +15,8 @@ public sealed class SurroundingsTests(PostgreSqlServer server)
     {
         Assert.Null(Shortage(Ample));
         Assert.Null(Shortage(Ample with { OpenFiles = null, Database = Ample.Database! with { IsPooled = true, Silos = 1 } }));
-        Assert.Matches("4096 files.*Bloom:Http:MaxStreams", Shortage(Ample with { OpenFiles = 4096 }));
+        Assert.Matches("32768 files.*Bloom:Http:MaxStreams and 28192 waiting", Shortage(Ample with { OpenFiles = 32768 }));
+        Assert.Null(Shortage(Ample with { OpenFiles = 16384 }, listen: "127.0.0.1:8080"));   // all its callers have one address
         Assert.Matches("256 MiB", Shortage(Ample with { Memory = 256 << 20 }));
         Assert.Matches("100 .*max_connections leaves them 97", Shortage(Ample with { Database = Ample.Database! with { Silos = 5 } }));
         Assert.Matches("80 .*default_pool_size", Shortage(Ample with { Database = Ample.Database! with { IsPooled = true } }));
@@ -34,6 +35,6 @@ public sealed class SurroundingsTests(PostgreSqlServer server)
         Assert.Equal(new("the CONNECTION LIMIT of the database", 7, false, 2, 9), await DatabaseLimit.Read(database, silos: 2));
     }
 
-    private static string? Shortage(Surroundings limits) =>
-        limits.FindShortages(SiloRoles.All, new GatewayOptions(), new HttpOptions()).SingleOrDefault();
+    private static string? Shortage(Surroundings limits, string listen = "0.0.0.0:8080") =>
+        limits.FindShortages(SiloRoles.All, new GatewayOptions(), new HttpOptions { Listen = listen }).SingleOrDefault();
 }

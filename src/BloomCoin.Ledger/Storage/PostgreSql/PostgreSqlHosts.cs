@@ -293,7 +293,7 @@ internal static class PostgreSqlFailure
     private static string HintOf(PostgresException answer) => answer.SqlState switch
     {
         var code when code is NotPrepared or PreparedAlready || IsOtherStatement(answer) =>
-            "; a pooler gives each transaction another connection: set max_prepared_statements to 200 in PgBouncer 1.21 or later, "
+            "; a pooler gives each transaction another connection: set max_prepared_statements to 200 in PgBouncer 1.26.2 or later, "
             + "or else add Max Auto Prepare=0 to the connection string",
         PostgresErrorCodes.ReadOnlySqlTransaction => "; the server is a standby, or default_transaction_read_only is on",
         _ => "",

@@ -1,7 +1,9 @@
 using System.Data.Common;
+using System.Net;
 using BloomCoin.Gateway;
 using BloomCoin.Grains;
 using BloomCoin.Node.Configuration;
+using BloomCoin.Web;
 using Npgsql;
 
 namespace BloomCoin.Node.Hosting;
@@ -25,11 +27,16 @@ internal sealed record Surroundings(long? OpenFiles, long Memory, DatabaseLimit?
     {
         var outbound = (gateway.MaxPeers ?? GatewayOptions.MaxPeersWhenSealed) + gateway.PoolSize;
         var peers = roles.HasFlag(SiloRoles.Gateway) ? gateway.MaxConnections + outbound : 0;
-        var files = OwnFiles + peers + http.MaxStreams;
+        var isOneAddress =
+            IPAddress.IsLoopback(EndpointAttribute.Parse(http.Listen).Address) && http is { TrustedProxies: [], Entrance: null };
+        var (streams, waiting) = isOneAddress
+            ? (Math.Min(http.MaxStreams, http.MaxStreamsPerAddress), WebSettings.MaxWaitingPerCaller)
+            : (http.MaxStreams, WebSettings.MaxWaiting);
+        var files = OwnFiles + peers + streams + waiting;
         if (files > OpenFiles)
         {
-            yield return $"the process may open {OpenFiles} files, and needs up to {files}: raise LimitNOFILE or ulimit -Hn, "
-                + "or lower Bloom:Gateway:MaxConnections and Bloom:Http:MaxStreams";
+            yield return $"the process may open {OpenFiles} files, and needs up to {files} for Bloom:Gateway:MaxConnections, "
+                + $"Bloom:Http:MaxStreams and {waiting} waiting requests: raise LimitNOFILE or ulimit -Hn";
         }
 
         if (Memory < LeastMemory)
