@@ -196,7 +196,7 @@ public sealed record NetworkDefinition(
     /// <exception cref="FormatException">The file is not a valid definition. The message names the field and what is accepted.</exception>
     public static NetworkDefinition Parse(ReadOnlySpan<byte> json) => NetworkFile.Read(json);
 
-    /// <summary>Reads the definition that a node has sent, and skips the fields of later releases. It may give another genesis hash.</summary>
+    /// <summary>Reads a node's definition without the fields of later releases. The result may have another genesis hash.</summary>
     /// <exception cref="FormatException">A known field is not valid.</exception>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public static NetworkDefinition ParseKnownFields(ReadOnlySpan<byte> json) => NetworkFile.Read(json, skipsUnknown: true);

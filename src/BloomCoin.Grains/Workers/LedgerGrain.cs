@@ -18,7 +18,7 @@ namespace BloomCoin.Grains.Workers;
 [StatelessWorker, Reentrant]
 internal sealed class LedgerGrain(
     IChainStore chain, ICoinStore coins, BlockQueries queries, GatheredQueries gathered, LocalBalances balances, IFinalTransactions finals,
-    ClientWaits waits, ChainParameters parameters, TimeProvider time) : Grain, ILedgerGrain, IIncomingGrainCallFilter
+    ChainParameters parameters, TimeProvider time) : Grain, ILedgerGrain, IIncomingGrainCallFilter
 {
     /// <summary>The largest number of outputs (about 60 KB) or block summaries (about 150 KB) in one page.</summary>
     private const int MaxPage = 1000;
@@ -31,9 +31,7 @@ internal sealed class LedgerGrain(
     /// <summary>How often the funds are read if a new block arrives each time.</summary>
     private const int MaxReads = 5;
 
-    public Task Invoke(IIncomingGrainCallContext context) => context is { MethodName: nameof(FindWhenFinal), SourceId: { } client }
-        ? waits.Run(client, context.Invoke)
-        : ReaderQueue.AsReader(context.Invoke);
+    public Task Invoke(IIncomingGrainCallContext context) => ReaderQueue.AsReader(context.Invoke);
 
     public Task<Balance> GetBalance(Hash256 address) => Ask(QueryTimeout, end => balances.Read(address, end));
 

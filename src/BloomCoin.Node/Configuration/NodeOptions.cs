@@ -250,12 +250,16 @@ public sealed class HttpOptions
     [Range(1, 1_000_000), Description("1 to 1000000 requests per second")]
     public int RequestsPerSecond { get; init; } = 200;
 
-    /// <summary>The pages and streams of events that may be open at one silo. Each needs a connection.</summary>
+    /// <summary>
+    /// The pages and streams of events that may be open at one silo. Each needs a connection. If the node has a token, the last tenth is
+    /// only for callers with one.
+    /// </summary>
     [Range(1, 1_000_000), Description("1 to 1000000 streams")]
     public int MaxStreams { get; init; } = Web.WebSettings.DefaultStreams;
 
     /// <summary>
-    /// The pages and streams of events that one address, or IPv6 /64, may have open. All phones in a Wi-Fi have one address.
+    /// The pages and streams of events that one address, or IPv6 /64, may have open. All phones in a Wi-Fi have one address. Each token
+    /// at an address counts for itself.
     /// </summary>
     [Range(1, 1_000_000), Description("1 to 1000000 streams")]
     public int MaxStreamsPerAddress { get; init; } = Web.WebSettings.DefaultStreamsPerAddress;

@@ -1,7 +1,7 @@
 namespace BloomCoin.Wallet.Reading;
 
 /// <summary>Decides when a feed believes that the block of its position is gone. Not thread-safe.</summary>
-/// <remarks>A node whose link is silent lacks the block too, and takes itself for current. The next request may reach another node.</remarks>
+/// <remarks>A node whose link is silent lacks the block too, and takes itself for current. Another node may have it.</remarks>
 internal sealed class MissingBlock(TimeProvider time)
 {
     /// <summary>The time within which a node notices a silent link, and no longer refuses the position.</summary>

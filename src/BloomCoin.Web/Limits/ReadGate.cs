@@ -20,7 +20,7 @@ internal sealed class ReadGate(ReadLimiter limiter, NodeProblems problems) : IMi
     {
         while (true)
         {
-            if (await limiter.Admit(new Caller(context), context.Abort, cancellation) is { } read) return read;
+            if (await limiter.Admit(new RequestCaller(context), context.Abort, cancellation) is { } read) return read;
         }
     }
 
@@ -28,7 +28,7 @@ internal sealed class ReadGate(ReadLimiter limiter, NodeProblems problems) : IMi
     /// <exception cref="LimitExceededException">The read was refused.</exception>
     public async Task ReadForPayment(HttpContext context, Func<Task> work)
     {
-        using var read = await limiter.Admit(new Caller(context), isForPayment: true, abort: null, context.RequestAborted)
+        using var read = await limiter.Admit(new RequestCaller(context), isForPayment: true, abort: null, context.RequestAborted)
             ?? throw new LimitExceededException(ReadLimiter.Refusal);
         await read.Run(context.RequestAborted);
         await work();
@@ -43,7 +43,7 @@ internal sealed class ReadGate(ReadLimiter limiter, NodeProblems problems) : IMi
 
     private async Task Read(HttpContext context, RequestDelegate next, RouteCost cost)
     {
-        await using var read = new LongRequest(context, limiter, new Caller(context), isForPayment: cost != RouteCost.Long);
+        await using var read = new LongRequest(context, limiter, new RequestCaller(context), isForPayment: cost != RouteCost.Long);
         context.Features.Set(read);
         if (!await (cost == RouteCost.Claims ? read.TryAdmit() : read.TryBegin()))
         {
@@ -58,7 +58,7 @@ internal sealed class ReadGate(ReadLimiter limiter, NodeProblems problems) : IMi
     /// <remarks>The wait comes before the filters of the route, so <see cref="SyncLag"/> describes the node as it is afterwards.</remarks>
     private async Task LookUpFunds(HttpContext context, RequestDelegate next)
     {
-        var caller = new Caller(context);
+        var caller = new RequestCaller(context);
         using var place = await limiter.Funds.Enter(caller, context.RequestAborted);
         if (place is null)
         {
@@ -75,15 +75,6 @@ internal sealed class ReadGate(ReadLimiter limiter, NodeProblems problems) : IMi
         context.Features.Set(read);
         await next(context);
         await read.Send();
-    }
-
-    /// <summary>Each token counts for itself, so that an indexer and a till on one machine do not share a queue.</summary>
-    private sealed record Caller(CallerAccount Account, string? Token)
-    {
-        public Caller(HttpContext context)
-            : this(CallerAccount.Of(context), context.User.Identity?.Name)
-        {
-        }
     }
 }
 

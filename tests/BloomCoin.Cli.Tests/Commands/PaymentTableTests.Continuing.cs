@@ -32,7 +32,7 @@ public sealed partial class PaymentTableTests
         Assert.Equal(isCurrent && height == 2, isProven);
     }
 
-    [Theory, InlineData(0, 161), InlineData(100, 261)]
+    [Theory, InlineData(0, 17), InlineData(10, 27)]   // the clock counts each pause as 10 s
     public async Task A_follower_repeats_a_refusal_without_proof_until_160_s_have_passed_without_a_success(int success, int requests)
     {
         AppendRewards(2, final: 2);

@@ -74,6 +74,6 @@ public sealed class GenesisTransactionTests
     {
         var queries = new BlockQueries(scene.Store, scene.Coins, null!, _network, null!);
         return new(scene.Store, scene.Coins, queries, new(queries, scene.Coins, TimeProvider.System), new(scene.Coins, _network, null!),
-            null!, null!, _network, TimeProvider.System);
+            null!, _network, TimeProvider.System);
     }
 }

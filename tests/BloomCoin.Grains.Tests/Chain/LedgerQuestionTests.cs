@@ -21,7 +21,7 @@ public sealed class LedgerQuestionTests
     public async Task A_question_ends_in_the_store_when_its_caller_has_given_up()
     {
         var time = new FakeTimeProvider();
-        var question = new LedgerGrain(null!, _coins, null!, null!, null!, null!, null!, ChainParameters.Mainnet, time).GetSupply();
+        var question = new LedgerGrain(null!, _coins, null!, null!, null!, null!, ChainParameters.Mainnet, time).GetSupply();
         await ((SlowStore)_coins).Asked(1);
         Assert.False(question.IsCompleted);
 
@@ -36,7 +36,7 @@ public sealed class LedgerQuestionTests
             .AddSingleton(_coins).AddSingleton(DispatchProxy.Create<IChainStore, SlowStore>()).AddSingleton(ChainParameters.Mainnet)
             .AddSingleton(DispatchProxy.Create<IVoteStore, SlowStore>()).AddSingleton<TimeProvider>(new FakeTimeProvider())
             .AddSingleton(new LocalBalances(_coins, ChainParameters.Mainnet, null!))
-            .AddSingleton<BlockQueries>().AddSingleton<GatheredQueries>().AddSingleton<ClientWaits>()
+            .AddSingleton<BlockQueries>().AddSingleton<GatheredQueries>()
             .AddSingleton(DispatchProxy.Create<IFinalTransactions, SlowStore>())
             .UseTimeProviderForBackgroundAreas(TimeProvider.System)).WithPatientCalls().Start();
         var ledger = cluster.Client.GetGrain<ILedgerGrain>(0);

@@ -170,7 +170,7 @@ public sealed class FinalityReportTests
         var (chain, coins) = (node.Storage.Chain, node.Storage.Coins);
         var queries = new BlockQueries(chain, coins, node.Storage.Votes, node.Network, null!);
         return new(chain, coins, queries, new(queries, coins, node.Time), new(coins, node.Network, null!),
-            null!, null!, node.Network, node.Time);
+            null!, node.Network, node.Time);
     }
 
     private static async Task<string?> DescribeUndone(VotingScene node)

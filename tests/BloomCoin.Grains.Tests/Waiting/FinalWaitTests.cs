@@ -221,20 +221,6 @@ public sealed class FinalWaitTests
         Assert.Equal(2, recent.Find(blocks[2].Transactions[0].Id)?.Block.Height);
     }
 
-    [Fact]
-    public async Task A_client_beyond_its_share_of_waits_is_refused_and_others_are_not()
-    {
-        var (waits, end) = (new ClientWaits(), new TaskCompletionSource());
-        var (busy, other) = (GrainId.Create("client", "busy"), GrainId.Create("client", "other"));
-        var open = Enumerable.Range(0, ClientWaits.LimitPerClient).Select(_ => waits.Run(busy, () => end.Task)).ToList();
-        await Assert.ThrowsAsync<LimitExceededException>(() => waits.Run(busy, () => Task.CompletedTask));
-        await waits.Run(other, () => Task.CompletedTask);
-
-        end.SetResult();
-        await Task.WhenAll(open);
-        await waits.Run(busy, () => Task.CompletedTask);
-    }
-
     /// <summary>Returns a wait that the start of the reader does not end.</summary>
     private static async Task<FinalBlockReader.Wait> BeginAfter(WaitScene scene, FinalBlockReader.Wait first, Block block)
     {

@@ -13,12 +13,16 @@ namespace BloomCoin.Node.Hosting;
 
 /// <summary>
 /// Runs each query of an Orleans client as a long read of the <see cref="ReadLimiter"/>, unless it is listed as short. A look-up of funds
-/// waits in the <see cref="FundsLine"/> instead. A look-up reaches its grain only if it must take the longer way.
+/// waits in the <see cref="FundsLine"/> instead. A look-up reaches its grain only if it must take the longer way. Waits for finality
+/// are counted like streams.
 /// </summary>
 /// <remarks>A grain that is not reentrant runs one call at a time by itself. A wait here would also stop its calls for the node.</remarks>
 internal sealed class ClientQueries(ReadLimiter limiter, IGatheredLookUps gathered, IFinalTransactions finals, TimeProvider time)
     : IIncomingGrainCallFilter
 {
+    /// <summary>The most waits for finality, in all and of one client. They take half of what <see cref="OpenCalls"/> allows.</summary>
+    public const int MaxWaits = 16_000, MaxWaitsPerClient = 8_000;
+
     /// <summary>Orleans does not say when a caller has left. By default, a client gives up soon after a query has waited so long.</summary>
     public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(8);
 
@@ -45,6 +49,7 @@ internal sealed class ClientQueries(ReadLimiter limiter, IGatheredLookUps gather
         [.. Of<ILedgerGrain>(nameof(ILedgerGrain.FindBlockOf)), .. Of<IClaimsGrain>(nameof(IClaimsGrain.FindClaims))];
 
     private readonly ConcurrentDictionary<(Type Grain, MethodInfo Method), bool> _isLong = new();
+    private readonly OpenStreams _waits = new(MaxWaits, MaxWaitsPerClient);
 
     public static bool IsLong(Type grain, MethodInfo method) =>
         method.GetCustomAttribute<NeedsAttribute>()?.Right == Right.Read && grain.IsDefined(typeof(ReentrantAttribute))
@@ -54,9 +59,9 @@ internal sealed class ClientQueries(ReadLimiter limiter, IGatheredLookUps gather
         context.SourceId is not { } sender || !ClientPort.IsApplication(sender) ? context.Invoke()
         : _isLong.GetOrAdd((context.Grain.GetType(), context.InterfaceMethod), static call => IsLong(call.Grain, call.Method))
             ? Read(context, sender)
-        : context.MethodName == nameof(ILedgerGrain.FindWhenFinal) && context.Request.GetArgument(1) is TimeSpan { Ticks: <= 0 }
-            ? FindFinal(context, sender)
-        : context.Invoke();
+        : context.MethodName != nameof(ILedgerGrain.FindWhenFinal) ? context.Invoke()
+        : context.Request.GetArgument(1) is TimeSpan { Ticks: <= 0 } ? FindFinal(context, sender)
+        : _waits.Run(sender, context.Invoke);
 
     private static IEnumerable<MethodInfo> Of<TGrain>(params string[] names) => names.Select(name => typeof(TGrain).GetMethod(name)!);
 
