@@ -22,6 +22,16 @@ public sealed class MerkleRootTests
         Assert.Throws<ArgumentOutOfRangeException>(() => tree.PathOf(leaves.Length));
     });
 
+    [Fact]   // so that a gateway can keep the trees of a million payments
+    public void The_tree_of_a_large_block_takes_little_more_than_its_txids()
+    {
+        var txids = Enumerable.Range(0, 5001).Select(number => DoubleSha256.Of(BitConverter.GetBytes(number))).ToArray();
+        var tree = new MerkleTree(txids);
+        Assert.InRange(tree.Bytes, 32 * txids.Length, 37 * txids.Length);
+        Assert.All(txids[^40..], txid =>
+            Assert.Equal(tree.Root, MerklePath.FindRoot(txid, tree.IndexOf(txid), tree.PathOf(tree.IndexOf(txid)))));
+    }
+
     [Fact]
     public void Computing_the_root_does_not_change_the_leaves() => Leaves.Seeded().Sample(leaves =>
     {

@@ -39,6 +39,20 @@ public sealed class RequestCountTests : IDisposable
     }
 
     [Fact]
+    public void An_estimate_makes_two_requests_and_a_cancellation_two_more_than_an_order()
+    {
+        var (network, wallet) = Open();
+        _time.Run(async () =>
+        {
+            await wallet.Estimate("x", new WalletOrder(Bob));
+            Assert.Equal(["network", "claims", "available"], network.Requests);
+            network.Requests.Clear();
+            Assert.Equal(OrderState.Cancelled, (await wallet.Cancel("x")).State);
+        });
+        Assert.Equal(["claims", "available", "transactions", "transaction", "claims"], network.Requests);
+    }
+
+    [Fact]
     public void A_repeat_is_paid_although_the_request_with_the_receipt_fails()
     {
         var (network, wallet) = Open();
