@@ -22,11 +22,15 @@ public sealed class InterruptedWriteTests(PostgreSqlServer server)
     [Fact]
     public Task An_acknowledged_write_is_stored_whichever_step_is_cancelled() => Search(StatementFault.IsCancelled);
 
-    [Fact, Trait("Part", "Shipping")]   // the searches mostly wait, so they run side by side
-    public Task An_acknowledged_write_is_stored_whatever_happens_to_a_step() =>
-        Task.WhenAll(Search(StatementFault.TimesOut), Search(StatementFault.Fails), Search(StatementFault.LosesConnection));
+    [Theory, Trait("Part", "Shipping"), InlineData(StatementFault.Fails), InlineData(StatementFault.LosesConnection)]
+    public Task An_acknowledged_write_is_stored_whatever_happens_to_a_step(StatementFault fault) => Search(fault);
 
-    private async Task Search(StatementFault fault)
+    [Fact, Trait("Part", "Shipping")]   // each of hundreds of timeouts takes a second, so several searches wait side by side
+    public Task An_acknowledged_write_is_stored_whichever_step_times_out() =>
+        Task.WhenAll(Enumerable.Range(0, 6).Select(share => Search(StatementFault.TimesOut, share, shares: 6)));
+
+    /// <summary>Makes all writes in a database of its own, and lets the fault strike those of one share.</summary>
+    private async Task Search(StatementFault fault, int share = 0, int shares = 1)
     {
         var database = await server.CreateDatabase();
         await (await ChainStorage.OpenPostgreSql(database)).DisposeAsync();
@@ -35,14 +39,15 @@ public sealed class InterruptedWriteTests(PostgreSqlServer server)
         await using PostgreSqlHosts faulty = new(new NpgsqlConnectionStringBuilder(search.ConnectionString)),
             sound = new(new NpgsqlConnectionStringBuilder(twin));
         PostgreSqlChainStore store = new(faulty), twinStore = new(sound);
-        foreach (var (name, write) in ListWrites())
+        foreach (var (number, (name, write)) in ListWrites().Index())
         {
             if (name == History) await Task.WhenAll(Sql.Run(database, DeleteHistory), Sql.Run(twin, DeleteHistory));
-            if (name == Audit && fault == StatementFault.TimesOut) await Task.WhenAll(write(store, default), write(twinStore, default));
+            var isSpared = number % shares != share || (name == Audit && fault == StatementFault.TimesOut);
+            if (isSpared) await Task.WhenAll(write(store, default), write(twinStore, default));
             else await search.Run<ChainStoreException>(name, end => write(store, end), () => write(twinStore, default));
         }
 
-        TestContext.Current.TestOutputHelper?.WriteLine($"{fault}: {search.Faults} faults");
+        TestContext.Current.TestOutputHelper?.WriteLine($"{search.Faults} faults");
         Assert.True(search.Violations.Count == 0, string.Join('\n', search.Violations));
     }
 
