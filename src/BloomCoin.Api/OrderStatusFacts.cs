@@ -19,8 +19,8 @@ public sealed record OrderStatusFacts(
     [property: JsonPropertyName("state")] string State,
     [property: JsonPropertyName("txids")] IReadOnlyList<string> Txids,
     [property: JsonPropertyName("block")] BlockPlaceFacts? Block,
-    [property: JsonPropertyName("paid")] IReadOnlyList<PayeeFacts> Paid,
-    [property: JsonPropertyName("pending")] IReadOnlyList<PayeeFacts> Pending,
+    [property: JsonPropertyName("paid")] IReadOnlyList<OrderPayeeFacts> Paid,
+    [property: JsonPropertyName("pending")] IReadOnlyList<OrderPayeeFacts> Pending,
     [property: JsonPropertyName("unsent_parts")] int UnsentParts,
     [property: JsonPropertyName("next_rest")] string? NextRest) : ApiRecord
 {
@@ -28,3 +28,12 @@ public sealed record OrderStatusFacts(
     [JsonPropertyName("new_signers")]
     public SignersFacts? NewSigners { get; init; }
 }
+
+/// <summary>A payee of an order's transaction.</summary>
+/// <param name="Address">The address that is paid.</param>
+/// <param name="Amount">The amount in units.</param>
+/// <param name="Reference">What the payment is for; null if it has no reference.</param>
+public sealed record OrderPayeeFacts(
+    [property: JsonPropertyName("address")] string Address,
+    [property: JsonPropertyName("amount")] ulong Amount,
+    [property: JsonPropertyName("reference")] string? Reference) : ApiRecord;

@@ -35,8 +35,8 @@ public sealed record OrderStatus(OrderState State, IReadOnlyList<Hash256> Transa
     {
         return new(id, NameState(), [.. Transactions.Select(txid => $"{txid}")], Block, List(Paid), List(Pending), UnsentParts, NextRest);
 
-        static PayeeFacts[] List(IEnumerable<Payee> payees) =>
-            [.. payees.Select(payee => new PayeeFacts($"{payee.Address}", payee.Amount, payee.Reference))];
+        static OrderPayeeFacts[] List(IEnumerable<Payee> payees) =>
+            [.. payees.Select(payee => new OrderPayeeFacts($"{payee.Address}", payee.Amount, payee.Reference))];
     }
 
     /// <summary>Returns who is paid and what is undecided, in a few words.</summary>
