@@ -66,11 +66,16 @@ public sealed class RequestBodyTests : ITransactionsClient, IAsyncLifetime
         Assert.Equal(status, await ReadStatus(socket));
     }
 
-    [Fact]
+    [Fact]   // the node discards the rest for only 5 s, so the body is small, and a second request shows that the connection lasts
     public async Task The_connection_outlasts_chunks_that_are_far_too_long()
     {
         var route = Routes.Single(route => route.RoutePattern.RawText == "/api/v1/payees");
-        Assert.Equal(413, await Post(route, length: 16 << 20, chunk: 1 << 20));
+        var body = MakeBody(length: 4 * (int)LimitOf(route)!, chunk: 64 << 10);
+        using var socket = await Begin(route, "Transfer-Encoding: chunked");
+        await new NetworkStream(socket).WriteAsync(body, TestContext.Current.CancellationToken);
+        await Send(socket, "GET /api/v1/nothing HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
+        using var answers = new StreamReader(new NetworkStream(socket));
+        Assert.Matches("(?s)^HTTP/1.1 413 .*HTTP/1.1 404 ", await answers.ReadToEndAsync().WaitAsync(Eventually.Limit));
     }
 
     [Fact]
