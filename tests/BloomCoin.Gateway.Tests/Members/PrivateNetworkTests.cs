@@ -168,8 +168,7 @@ public sealed class PrivateNetworkTests : IAsyncLifetime
         // Its own file has the key now, and that of the sealer not yet.
         var changed = Private with { Members = [Member.Address, Outsider.Address] };
         newcomer.Network.Redefine(changed);
-        await _network.Time.RunUntil("it says that it is refused", () =>
-            ConditionOf(newcomer, ConditionKind.NotAdmitted)?.Contains($"lacks the key, {remedy}", StringComparison.Ordinal) == true);
+        Assert.Contains($"lacks the key, {remedy}", await AwaitRefusals(newcomer), StringComparison.Ordinal);
 
         sealer.Network.Redefine(changed);
         await AwaitPeer(sealer, Outsider);
@@ -185,11 +184,22 @@ public sealed class PrivateNetworkTests : IAsyncLifetime
         var start = _network.Time.GetUtcNow();
         var sealer = await _network.Start(Private with { Changes = [new(2, [Outsider.Address])] }, Outsider, [$"{other.EndPoint}"]);
 
-        var text = await AwaitCondition(sealer, ConditionKind.NotAdmitted);
+        var text = await AwaitRefusals(sealer);
 
         Assert.True(_network.Time.GetUtcNow() - start >= PeerConditions.MissingTimeout);
         Assert.Contains("have finished starting", text, StringComparison.Ordinal);
         Assert.DoesNotContain("member", text, StringComparison.Ordinal);
+    }
+
+    /// <summary>Takes long steps, because the condition needs several dials.</summary>
+    private static async Task<string> AwaitRefusals(GatewayCluster node)
+    {
+        var text = "";
+        await node.Time.RunUntil(
+            "it says that it is refused",
+            () => (text = ConditionOf(node, ConditionKind.NotAdmitted) ?? "").Contains("keep closing", StringComparison.Ordinal),
+            step: TimeSpan.FromSeconds(2));
+        return text;
     }
 
     private static async Task ExpectDismissal(GatewayCluster node, ScriptedPeer peer) =>
