@@ -109,7 +109,8 @@ internal sealed class Payers : IDisposable
 
     private Transaction Pay(int owner, Hash256 to, ulong price) => Pay(_keys[owner], _coins[owner], to, price);
 
-    private Transaction Pay(PrivateKey key, Queue<(OutPoint Output, ulong Amount)> coins, Hash256 to, ulong price, Mark? mark = null)
+    private static Transaction Pay(
+        PrivateKey key, Queue<(OutPoint Output, ulong Amount)> coins, Hash256 to, ulong price, Mark? mark = null)
     {
         var (output, amount) = coins.Dequeue();
         TransactionOutput[] outputs = [mark?.ToOutput() ?? MarkOf(output), new(price, to), new(amount - price - Fee, key.Address)];

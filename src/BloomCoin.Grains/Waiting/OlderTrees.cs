@@ -44,8 +44,7 @@ internal sealed class OlderTrees(IChainStore chain, TimeProvider time, int maxBy
 
     private Task<MerkleTree?> Begin(Hash256 block)
     {
-        using var locked = _lock.EnterScope();
-        return _trees.GetValueOrDefault(block) ?? (_trees[block] = Task.Run(() => ReaderQueue.AsReader(() => Read(block))));
+        lock (_lock) return _trees.GetValueOrDefault(block) ?? (_trees[block] = Task.Run(() => ReaderQueue.AsReader(() => Read(block))));
     }
 
     private async Task<MerkleTree?> Read(Hash256 block)

@@ -292,7 +292,9 @@ public sealed partial class ServicePageTests(PostgreSqlServer server, BuiltServi
             await Eventually.True($"more than {before} rows of {rows}", async () =>
             {
                 Assert.False(replica.HasExited, replica.Everything);
-                await Task.Delay(200);   // counting a large table must leave the processor to the service
+
+                // Counting a large table must leave the processor to the service.
+                await Task.Delay(TimeSpan.FromMilliseconds(200), TimeProvider.System);
                 return await Count(database, rows) > before;
             });
         }
