@@ -14,12 +14,6 @@ public sealed record WebSettings(bool IsLoopback, string? Token, IReadOnlyList<I
     /// <summary>The default of <see cref="MaxStreams"/> and of <see cref="MaxStreamsPerAddress"/>.</summary>
     public const int DefaultStreams = 10_000, DefaultStreamsPerAddress = 2500;
 
-    /// <summary>The most requests that wait for finality or for a look-up of funds. Like a stream, each holds a connection.</summary>
-    public const int MaxWaiting = FinalityWaits.Limit + FundsLine.MaxWaiting;
-
-    /// <summary>The part of <see cref="MaxWaiting"/> that one caller may have.</summary>
-    public const int MaxWaitingPerCaller = FinalityWaits.LimitPerAddress + FundsLine.MaxWaitingPerCaller;
-
     /// <summary>The most open pages and streams of events.</summary>
     public int MaxStreams { get; init; } = DefaultStreams;
 

@@ -179,7 +179,9 @@ public sealed class RefusalTests : IDisposable
         var (chain, fee) = (new ModelChain(), random.GetItems([PaymentFee.PerByte(0), PaymentFee.PerByte(2), PaymentFee.Fixed(900)], 1)[0]);
         var node = new ModelNode(chain)
         {
-            Seals = true, CountsUnlisted = random.Next(4) > 0, BlockTime = random.Next(2) == 0 ? TimeSpan.FromSeconds(1) : null,
+            Seals = true,
+            CountsUnlisted = random.Next(4) > 0,
+            BlockTime = random.Next(2) == 0 ? TimeSpan.FromSeconds(1) : null,
         };
 
         // The coins beyond the node's list may be as large as the listed ones, or not worth their fee.

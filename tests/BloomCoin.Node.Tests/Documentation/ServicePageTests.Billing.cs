@@ -19,7 +19,9 @@ public sealed partial class ServicePageTests
         var count = Math.Max(Accounts, 1200);   // more than the service pays at once, so that the kill finds it at work
         using var network = new OwnNetwork(sealers: 1, allocation: 1_000_000 * Invoice, change: plain => plain with
         {
-            Quorum = 1, MinBlockTimeMs = 200, FeeRate = 0,
+            Quorum = 1,
+            MinBlockTimeMs = 200,
+            FeeRate = 0,
         });
         using var biller = PrivateKey.Generate();
         var (own, chain, url) = (await server.CreateDatabase(), await server.CreateDatabase(), NewUrl());

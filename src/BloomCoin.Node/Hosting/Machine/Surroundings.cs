@@ -3,7 +3,7 @@ using System.Net;
 using BloomCoin.Gateway;
 using BloomCoin.Grains;
 using BloomCoin.Node.Configuration;
-using BloomCoin.Web;
+using BloomCoin.Web.Limits;
 using Npgsql;
 
 namespace BloomCoin.Node.Hosting;
@@ -30,8 +30,8 @@ internal sealed record Surroundings(long? OpenFiles, long Memory, DatabaseLimit?
         var isOneAddress =
             IPAddress.IsLoopback(EndpointAttribute.Parse(http.Listen).Address) && http is { TrustedProxies: [], Entrance: null };
         var (streams, waiting) = isOneAddress
-            ? (Math.Min(http.MaxStreams, http.MaxStreamsPerAddress), WebSettings.MaxWaitingPerCaller)
-            : (http.MaxStreams, WebSettings.MaxWaiting);
+            ? (Math.Min(http.MaxStreams, http.MaxStreamsPerAddress), WaitingRequests.LimitPerCaller)
+            : (http.MaxStreams, WaitingRequests.Limit);
         var files = OwnFiles + peers + streams + waiting;
         if (files > OpenFiles)
         {
