@@ -16,7 +16,7 @@ public sealed class InterruptedReadTests : IAsyncLifetime
     private static readonly Dictionary<string, MethodInfo> Methods =
         new[] { typeof(IChainStore), typeof(ICoinStore), typeof(IVoteStore), typeof(IMempoolStore), typeof(IReputationStore) }
             .SelectMany(store => store.GetMethods())
-            .Where(method => method.Name.StartsWith("Read") || method.Name.StartsWith("Find") || method.Name == "Locate")
+            .Where(method => method.Name.StartsWith("Read") || method.Name.Contains("Find") || method.Name == "Locate")
             .ToDictionary(method => $"{method.Name}({string.Join(", ", method.GetParameters().SkipLast(1).Select(one => one.Name))})");
 
     private readonly DirectoryInfo _root = StoreFolder.Create("bloom-interrupted-");
@@ -104,6 +104,7 @@ public sealed class InterruptedReadTests : IAsyncLifetime
 
     private object? ValueOf(Type type, string? name)
     {
+        if (type == typeof(IReadOnlySet<int>)) return new HashSet<int> { 1, 3 };
         if (type.IsAssignableTo(typeof(IEnumerable)) && type.GenericTypeArguments is [var item])
         {
             var list = Array.CreateInstance(item, 1);
