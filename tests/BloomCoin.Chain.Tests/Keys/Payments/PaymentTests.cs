@@ -106,7 +106,7 @@ public sealed class PaymentTests
     [Fact]
     public void Insufficient_funds_in_many_coins_are_reported_with_the_total_sum() => AssertRefused(
         PaymentFault.InsufficientFunds, "the balance is 0.012 coins, and 1.00 coins are needed, the fee included",
-        Hoard(1200), Bloom, PaymentFee.Fixed(0), missing: 98_800_000);
+        Hoard(1200), Bloom, PaymentFee.Fixed(0), missing: 99_002_000);   // the further coin has room for only 998 beside it
 
     [Fact]   // anyone can send tiny outputs to an address
     public void A_purse_keeps_the_largest_coins_and_the_sum_of_all()
