@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json.Serialization;
 
 namespace BloomCoin.Api;
@@ -14,6 +15,7 @@ namespace BloomCoin.Api;
 /// The id under which bloom pay --rest can pay further rows; null if no rest can begin now. A paid id has one too, because rows can be
 /// added to its table.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OrderStatusFacts(
     [property: JsonPropertyName("id")] string Id,
     [property: JsonPropertyName("state")] string State,
@@ -33,6 +35,7 @@ public sealed record OrderStatusFacts(
 /// <param name="Address">The address that is paid.</param>
 /// <param name="Amount">The amount in units.</param>
 /// <param name="Reference">What the payment is for; null if it has no reference.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OrderPayeeFacts(
     [property: JsonPropertyName("address")] string Address,
     [property: JsonPropertyName("amount")] ulong Amount,

@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace BloomCoin.Chain;
 
 /// <summary>The pace of a network: the one place that converts between numbers of blocks and times.</summary>
 /// <param name="blockTime">The mean time between two blocks, in seconds.</param>
 /// <param name="minBlockTimeMs">The milliseconds between two blocks while payments wait; null without fast blocks.</param>
 /// <param name="idleTime">The seconds between two blocks while there is nothing to confirm; null if blocks never pause.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly struct BlockPace(uint blockTime, uint? minBlockTimeMs, uint? idleTime)
 {
     /// <summary>The time between two blocks while payments keep coming.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using System.Globalization;
 
 namespace BloomCoin.Chain;
@@ -56,6 +57,7 @@ public readonly record struct Mark(UInt128 Name, UInt128 Digest)
 }
 
 /// <summary>The name of a mark together with the owner of its transaction's first input. A branch has each claim at most once.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PayerClaim(Hash256 Payer, UInt128 Name)
 {
     /// <summary>Returns the claim of a transaction; null if it has no mark, or if its first input does not exist.</summary>

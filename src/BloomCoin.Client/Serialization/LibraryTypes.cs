@@ -27,6 +27,7 @@ internal sealed class LibraryTypes(IEnumerable<ICodecSelector> selectors) : Type
         typeof(OrderDraft), typeof(Payee), typeof(PaymentFee), typeof(PaymentRequest), typeof(Purse), typeof(SpendableCoin),
         typeof(Block), typeof(BlockHeader), typeof(Transaction), typeof(TransactionInput), typeof(TransactionOutput),
         typeof(Ballot), typeof(Vote), typeof(NetworkChange), typeof(NetworkChangeFacts), typeof(PaymentRow), typeof(TablePosition),
+        typeof(HistoryRows),
     ];
 
     protected override void ConfigureInner(TypeManifestOptions options)
