@@ -49,7 +49,9 @@ export async function search(payer) {
   finals = new Map(rows.filter(row => row.final).map(row => [row.txid, row]));
   const limit = hasGap ? "Your history is too long for this page to search, so you may have paid this before."
     : lacksNewest ? "This node cannot list all your latest payments now, so you may have paid this before." : undefined;
-  return { rows, now, limit };
+
+  // A block can be dated ahead of the node's clock, and its payments must not count as later than this search.
+  return { rows, now: rows.reduce((latest, row) => Math.max(latest, Date.parse(row.time ?? "") || 0), now), limit };
 }
 
 /**

@@ -75,6 +75,14 @@ public sealed class EarlierPaymentTests(ShopNode shop) : IDisposable
         await phone.Visit(Link(11, "INV-43"));
         await phone.HasMainButton("Pay 11 SHOP");
 
+        // The earlier payment raises no doubt even if its block is dated ahead of the node's clock.
+        await phone.Page.RouteAsync("**/history?sent=true*", route => WalletSteps.Change(route, page =>
+        {
+            foreach (var row in page["transactions"]!.AsArray()) row!["time"] = "2106-01-01T00:00:00Z";
+        }));
+        await phone.Page.ReloadAsync();
+        await phone.HasMainButton("Pay 11 SHOP");
+
         await phone.Page.RouteAsync("**/history?sent=true*", route => WalletSteps.Change(route, page => page["incomplete"] = true));
         await phone.Page.ReloadAsync();
         await phone.Shows("#reach", "you may have paid this before");
