@@ -25,7 +25,7 @@ public sealed class IdleNodeTests(PostgreSqlServer server)
         ["ISyncGrain.GetStatus"] = 10,   // for the health check
         ["IChainGrain.GetEnd"] = 10,   // for that status
         ["ISyncFeed.GetNews"] = 2,
-        ["IChainGrain.GetTip"] = 1,   // for the gateway and for the sync
+        ["IChainGrain.GetTip"] = 1 / 1.1,   // every 2 s for the gateway and for the sync, and every 10 s for the health check
         ["IFinalityGrain.GetView"] = 2,
         ["IGatewayDirectoryGrain.Report"] = 2,
         ["IBanListGrain.GetNews"] = 2,
