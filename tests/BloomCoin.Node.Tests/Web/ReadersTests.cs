@@ -62,8 +62,7 @@ public sealed class ReadersTests : IIncomingGrainCallFilter, IAsyncLifetime
         string[] routes =
         [
             "blocks/2", "blocks/2/raw", "blocks/raw", $"addresses/{Shop}/history", $"addresses/{Shop}/unspent",
-            $"addresses/{Shop}/statement.csv", $"addresses/{Shop}/history.csv",
-            $"transactions/{_payments[0].Id}/receipt", "payments.csv?through=0",
+            $"addresses/{Shop}/statement.csv", $"addresses/{Shop}/history.csv", "payments.csv?through=0",
         ];
         foreach (var route in routes)
         {

@@ -65,7 +65,7 @@ public sealed class TableOrderTests(ShopNode shop) : IDisposable
 
         await phone.EnterTable("January", Table(rows));
         await phone.Page.Locator("#rest").ClickAsync();
-        await phone.Shows(".ticket", "January#rest1");
+        await phone.Shows(".steps > .ticket", "January#rest1");   // the former screen has two tickets
         await phone.Confirm();
         Assert.Equal((5, 2, 3),
             (await shop.BalanceOf(_payee.Address), await shop.BalanceOf(ben.Address), await shop.BalanceOf(cem.Address)));
