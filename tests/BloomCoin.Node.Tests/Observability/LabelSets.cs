@@ -21,7 +21,8 @@ internal static class LabelSets
     {
         ["type"] = Of<MessageType>(),
         ["direction"] = Of(["inbound", "outbound"]),
-        ["reason"] = Of([.. Enum.GetNames<DisconnectReason>(), "Banned", "PendingHandshakes", "NetworkShare", "Full"]),
+        ["reason"] = Of([.. Enum.GetNames<DisconnectReason>(), "Banned", "PendingHandshakes", "NetworkShare", "Full",
+            "ManyCoins", "Unindexed", "TipsDiffer", "Reorganised", "NoMempool"]),
         ["kind"] = Of([.. Enum.GetNames<RefusalKind>(), .. Enum.GetNames<ProtocolViolation>(), "BeforeHandshake", "Flood", "TooManyHeaders",
             "UnaskedHeaders", "WrongCredential", "InvalidVotes", "InvalidAmendment", "Score", "Manual"]),
         ["event"] = Of<PeerEvent>(),

@@ -133,7 +133,8 @@ public sealed class SpoiledPagesTests(ShopNode shop) : IDisposable
         await using var browser = await Browser.Open(390, 720);
         (string Path, string Selector, string Text)[] pages =
         [
-            ("", "#status", "live"), ("/WALLET/", "h1", "Wallet"), ($"/%54ill?Address={_owner.Address}", "#charge", "Show the code"),
+            ("", "#status", "live"), ("/WALLET/", "h1", "Wallet"),
+            ($"/%54ill?Address={_owner.Letters()}", "#charge", "Show the code"),
             ("/till?address=1&ADDRESS=2", ".failure", "more than one value"), ("/Search?Q=0", "h1", "Block 0"),
             ("/Block/%30/", "h1", "Block 0"), ("/block/raw", ".failure", "is neither"), ("/block/%E4", ".failure", "is neither"),
             ("/block/0%3F", ".failure", "is neither"), ("/tx/..%2Ftip", ".failure", "hexadecimal"),
