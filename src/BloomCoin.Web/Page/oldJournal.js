@@ -54,14 +54,16 @@ const readAll = async range => await transact(store => store.getAll(range)) ?? [
 /** @param {Entry} entry */
 const countOf = ({ id }) => Number(id.split("_")[1] ?? 0);
 
+/** @param {Entry} entry Returns whether the node has its transaction. */
+export const isKnown = ({ txid }) =>
+  get(`transactions/${txid}`).then(() => true, failure => failure.status === 404 ? false : Promise.reject(failure));
+
 /**
  * Leaves out the entries of other keys, and of other networks that had the same URL.
  * @param {string} payer
  * @param {Entry[]} entries
  */
 async function keepOwn(payer, entries) {
-  const isKnown = (/** @type {Entry} */ { txid }) =>
-    get(`transactions/${txid}`).then(() => true, failure => failure.status === 404 ? false : Promise.reject(failure));
   const isOwn = await Promise.all(entries.map(async entry => entry.payer === payer && (entry.network ? entry.network === genesis
     : entry.signedAt >= Date.parse((await get("network")).genesis_time) || await isKnown(entry))));
   return entries.filter((_, at) => isOwn[at]);

@@ -59,9 +59,9 @@ export async function readUndecided({ id, payer, order }) {
     const parts = partsOf(wanted.order), names = await Promise.all(parts.slice(0, MaxNames).map((_, at) => nameOf(wanted.id, at)));
     const { claims } = await lookUp(payer, names), begun = wanted.begunAt ? new Date(wanted.begunAt).toISOString() : undefined;
     const isCancelled = claims.some(one => names.includes(one.name) && one.digest === Cancelled && isFinal(one.block));
+    const entry = /** @type {oldJournal.Entry} */ (wanted), old = "hex" in wanted && await oldJournal.isKnown(entry) ? entry : undefined;
     const payments = parts.flatMap(({ payees }, at) => {
-      const claim = claims.find(one => one.name === names[at] && one.digest !== Cancelled);
-      const txid = "hex" in wanted ? /** @type {oldJournal.Entry} */ (wanted).txid : claim?.txid;
+      const claim = claims.find(one => one.name === names[at] && one.digest !== Cancelled), txid = (old ?? claim)?.txid;
       const state = { orderId: wanted.id, txid, time: claim?.block?.time ?? begun, isFinal: isFinal(claim?.block) };
       return isCancelled && !claim ? []
         : payees.filter(isPayee).map(payee => ({ ...payee, ...state, amount: wanted.order.isAll ? wanted.amount : payee.amount }));

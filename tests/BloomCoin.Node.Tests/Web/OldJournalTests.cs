@@ -83,10 +83,30 @@ public sealed class OldJournalTests(ShopNode shop) : IDisposable
     public async Task An_order_that_an_old_tab_stores_while_the_payer_is_asked_is_not_signed()
     {
         await using var phone = await OpenWallet();
+        await phone.Page.GotoAsync(Browser.At(shop.Node, "/icon.svg").AbsoluteUri);
+
+        // Only the first search gets its answer, so the screen cannot learn of the order before the tap.
+        var searches = 0;
+        await phone.Page.RouteAsync(url => url.Contains("history?sent=true", StringComparison.Ordinal),
+            route => Interlocked.Increment(ref searches) == 1 ? route.ContinueAsync() : route.AbortAsync());
         await Scan(phone);
         await phone.Page.Locator("#confirm").WaitForAsync();
         await Store(phone, "network: genesis");
         await phone.Confirm("You paid before");
+        Assert.Equal(2, await shop.BalanceOf(_owner.Address));
+    }
+
+    [Fact]
+    public async Task A_screen_that_learns_of_an_order_of_an_old_tab_leads_to_its_payment()
+    {
+        await using var phone = await OpenWallet();
+        await Scan(phone);
+        await phone.Page.Locator("#confirm").WaitForAsync();
+        await Store(phone, "network: genesis");
+        await shop.Pay(new Payee(_guest.Address, Coin));
+        await phone.Says("Check the payment again");
+        await phone.Page.Locator("#again").ClickAsync();
+        await phone.Says("You paid before");
         Assert.Equal(2, await shop.BalanceOf(_owner.Address));
     }
 
