@@ -23,9 +23,11 @@ internal static class SlowTrial
         var (time, words, output) = (TimeProvider.System, NameOf(part), TestContext.Current.TestOutputHelper!);
         await using var network = new SlowNetwork(node, part, database);
         await network.Start();
+        int firstLine;
         await using (var payer = new SteadyPayer(network.Files, network.Paid))
         {
             await payer.Pay();
+            firstLine = LogOf(network.Slow)?.Count ?? 0;   // while the sealers start, a node rightly says that too few of them run
             payer.Start();
             foreach (var delay in delays.Select(milliseconds => TimeSpan.FromMilliseconds(milliseconds)))
             {
@@ -45,7 +47,7 @@ internal static class SlowTrial
 
         await Eventually.True("the node has all final blocks", async () =>
             await ReadFinal(network.Paid) is { } final && await ReadFinal(network.Slow) >= final);
-        AssertQuietLog(network.Slow);
+        if (LogOf(network.Slow) is { } log) AssertQuiet(log, firstLine);
     }
 
     private static string NameOf(SlowPart part) => part switch
@@ -64,12 +66,15 @@ internal static class SlowTrial
         (await FinalityJudge.Ask(node, "status", ApiJson.Default.StatusFacts))?.Health?.Reasons
             .Any(reason => reason.Contains(words, StringComparison.Ordinal));
 
-    private static void AssertQuietLog(TestNode node)
+    /// <summary>Returns null for a hosted node, which writes into the test's output.</summary>
+    private static List<string>? LogOf(TestNode node) => (node as NodeProcess)?.Process.Output.ToList();
+
+    private static void AssertQuiet(List<string> log, int firstLine)
     {
-        if (node is not NodeProcess { Process.Output: var log }) return;   // a hosted node writes into the test's output
         string[] blame = ["[2023]", "FinalityStalled:", "TooFewSealers:", "   at "], levels = [" warn: ", " fail: "];
-        Assert.Empty(log.Where(line => blame.Any(line.Contains)).ToList());
-        Assert.InRange(log.Count(line => levels.Any(line.Contains)), 1, 20);
+        Assert.Contains(log, line => levels.Any(line.Contains));
+        Assert.Empty(log[firstLine..].FindAll(line => blame.Any(line.Contains)));
+        Assert.InRange(log[firstLine..].Count(line => levels.Any(line.Contains)), 0, 20);
     }
 
     /// <summary>
