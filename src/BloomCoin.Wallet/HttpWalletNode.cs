@@ -12,8 +12,6 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
 {
     private const string MayPayHeader = "Bloom-May-Pay";
 
-    private static readonly ConditionalWeakTable<NodeApi, SharedTrouble> Troubles = [];
-
     private NodeReader _reader = api.Reader with { Repeats = false };
 
     /// <summary>Whether the last list of coins came with the warning that the caller may not pay.</summary>
@@ -23,7 +21,9 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
 
     public bool SeemsOneNode => _reader.Process.IsAlone;
 
-    public SharedTrouble SharedTrouble => Troubles.GetOrCreateValue(api);
+    public SharedTrouble SharedTrouble => api.Trouble;
+
+    public RecentRepeats Repeats => api.Repeats;
 
     /// <summary>Sends the notes about requests to the wallet's receiver instead of the node's, so that nobody gets them twice.</summary>
     public void SendNotesTo(Action<string> onNote) => _reader = _reader with { OnNote = onNote };

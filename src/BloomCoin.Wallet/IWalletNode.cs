@@ -19,6 +19,9 @@ internal interface IWalletNode
     /// <summary>The explanation of a wait that all wallets on this connection share.</summary>
     SharedTrouble SharedTrouble { get; }
 
+    /// <summary>The repeats of all wallets on this connection.</summary>
+    RecentRepeats Repeats { get; }
+
     /// <summary>Returns the name of the node's network and its genesis hash.</summary>
     Task<(string Name, string Genesis)> GetNetwork(CancellationToken cancellation);
 

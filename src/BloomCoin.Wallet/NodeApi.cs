@@ -9,6 +9,7 @@ using BloomCoin.Chain;
 using BloomCoin.Wallet.Journals;
 using BloomCoin.Wallet.Paying;
 using BloomCoin.Wallet.Reading;
+using BloomCoin.Wallet.Sharing;
 
 namespace BloomCoin.Wallet;
 
@@ -94,6 +95,10 @@ public sealed class NodeApi : IDisposable
     internal TimeProvider LimitTime { get => Reader.LimitTime; init => Reader = Reader with { LimitTime = value }; }
 
     internal NodeReader Reader { get; private set; }
+
+    internal SharedTrouble Trouble { get; } = new();
+
+    internal RecentRepeats Repeats { get; } = new();
 
     /// <summary>Returns whether the node answers soon.</summary>
     public async Task<bool> Answers(CancellationToken cancellation)

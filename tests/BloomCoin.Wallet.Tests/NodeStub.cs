@@ -13,6 +13,8 @@ internal abstract class NodeStub : IWalletNode
 
     public SharedTrouble SharedTrouble { get; } = new();
 
+    public RecentRepeats Repeats { get; } = new();
+
     /// <summary>Returns the first claim of each name among the transactions of one payer.</summary>
     public static List<ClaimFacts> ClaimsOf(
         IEnumerable<(Transaction Transaction, BlockPlaceFacts? Block)> all, UInt128[] names, Func<Transaction, ulong>? feeOf = null) =>

@@ -39,6 +39,26 @@ public sealed class RequestCountTests : IDisposable
     }
 
     [Fact]
+    public void After_a_repeat_no_coins_are_read_for_a_paid_id_until_several_new_orders_have_come()
+    {
+        var (network, wallet) = Open();
+        _time.Run(async () =>
+        {
+            await wallet.Pay("x", Bob);
+            await wallet.Pay("x", Bob);
+            network.Requests.Clear();
+            network.AssertReceipt(await wallet.Pay("x", Bob));
+            Assert.Equal(["claims", "final"], network.Requests);
+            for (var number = 0; number <= RecentRepeats.NewInARow; number++)
+            {
+                network.Requests.Clear();
+                Assert.False((await wallet.Pay($"new {number}", Bob)).IsRepeated);
+                Assert.Equal(number < RecentRepeats.NewInARow ? "claims" : "available", network.Requests.First());
+            }
+        });
+    }
+
+    [Fact]
     public void An_estimate_makes_two_requests_and_a_cancellation_two_more_than_an_order()
     {
         var (network, wallet) = Open();

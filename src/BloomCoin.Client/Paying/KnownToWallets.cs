@@ -18,6 +18,8 @@ internal sealed class KnownToWallets(IBloomClient node)
 
     public SharedTrouble Trouble { get; } = new();
 
+    public RecentRepeats Repeats { get; } = new();
+
     public static KnownToWallets Of(IBloomClient node) => Shared.GetValue(node, _ => new KnownToWallets(node));
 
     public async Task<ChainIdentity> GetIdentity(CancellationToken cancellation) =>

@@ -23,6 +23,8 @@ internal class OrleansWalletNode(IBloomClient node) : IWalletNode
 
     public SharedTrouble SharedTrouble => _known.Trouble;
 
+    public RecentRepeats Repeats => _known.Repeats;
+
     public async Task<(string Name, string Genesis)> GetNetwork(CancellationToken cancellation)
     {
         var identity = await Translate(_known.GetIdentity(cancellation));

@@ -33,6 +33,9 @@ internal sealed class OrderFacts(OrderClaims claims)
     /// <summary>The transactions that the call has submitted for its parts, oldest first.</summary>
     public List<Sent> Sent { get; } = [];
 
+    /// <summary>Whether the id is probably paid, so that the coins are read only after a look-up has shown the need.</summary>
+    public bool IsLikelyRepeat { get; set; }
+
     /// <summary>Whether this round has looked the claims up.</summary>
     public bool IsLookedUp { get; set; }
 

@@ -60,7 +60,16 @@ internal sealed class OrderRun
         await SettleJournal();
         _goal = _goal with { Parts = Split() };
         if (_goal.Order.FindFault(_goal.Parts.SelectMany(part => part.Payees)) is { } fault) throw new PaymentException(fault);
-        if (_goal.Parts.Count > 0) await Run(Round);
+        _facts.IsLikelyRepeat = _view.Node.Repeats.AreLikely;
+        try
+        {
+            if (_goal.Parts.Count > 0) await Run(Round);
+        }
+        finally
+        {
+            _view.Node.Repeats.Note(isRepeat: _facts.Sent.Count == 0 && Claims[0] is { IsFinal: true });
+        }
+
         return await Payouts.Describe(_goal, _facts, _journaled?.Parts ?? [], _view) with { JoinFee = _submitter.Joins.Fee };
     });
 
@@ -99,7 +108,7 @@ internal sealed class OrderRun
             {
                 case Next.LookUp:
                     await _view.LookUp(Claims);
-                    _facts.IsLookedUp = true;
+                    (_facts.IsLookedUp, _facts.IsLikelyRepeat) = (true, false);
                     break;
                 case Next.ReadFunds(var number):
                     change = reservations.NextChange;

@@ -20,9 +20,12 @@ internal sealed class OrderStep(OrderGoal goal, OrderFacts facts, CoinStock stoc
     /// <summary>Whether no new order may have the id. One that has it already is finished.</summary>
     private bool IsReserved => ReservedIds.Forbids(_claims.Id, isPayment: !goal.Cancels && goal.Order.NewSigners is null);
 
-    /// <remarks>Until the id has a transaction, the request for the coins is its look-up.</remarks>
+    /// <summary>Until the id has a transaction, the request for the coins is usually its look-up.</summary>
+    private bool NeedsOwnLookUp =>
+        goal.Cancels || IsReserved || facts.IsLikelyRepeat || _claims[0] is not null || facts.Undecided is not null;
+
     public Next Decide() =>
-        !facts.IsLookedUp && (goal.Cancels || IsReserved || _claims[0] is not null || facts.Undecided is not null) ? new Next.LookUp()
+        !facts.IsLookedUp && NeedsOwnLookUp ? new Next.LookUp()
         : goal.Cancels ? Cancel()
         : Pay();
 
